@@ -3,16 +3,14 @@
 #![cfg_attr(not(target_os = "linux"), allow(dead_code))]
 
 // The flow. Each folder imports only those above it.
-#[doc(hidden)]
-pub mod plan;
+mod plan;
 
 #[doc(hidden)]
 pub mod store;
 
 mod notes;
 
-#[doc(hidden)]
-pub mod judge;
+mod judge;
 
 mod report;
 
@@ -30,8 +28,7 @@ pub mod cli;
 
 // What the folders share.
 mod exit;
-#[doc(hidden)]
-pub mod interrupt;
+mod interrupt;
 mod migrate;
 mod notice;
 mod options;

@@ -12,7 +12,7 @@ pub(crate) mod capture;
 pub(crate) mod explain;
 pub(crate) mod goal;
 pub(crate) mod images;
-pub(crate) mod inside;
+pub(crate) mod instrumentation;
 pub(crate) mod junit;
 pub(crate) mod known;
 pub(crate) mod load;

@@ -130,7 +130,6 @@ pub fn linearizability_of<M: Model>(
 }
 
 /// Like [`linearizability_of`], but without compiling the checker once more for this model.
-#[doc(hidden)]
 pub fn linearizability_of_erased<M: Model + 'static>(
     model: M,
     operations: &Operations<'_>,

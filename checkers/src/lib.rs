@@ -37,23 +37,17 @@
 
 // Imports run one way: each group uses only those below it.
 
-#[doc(hidden)]
 pub mod analyses;
-#[doc(hidden)]
 pub mod certificates;
 pub mod laws;
-#[doc(hidden)]
 pub mod live;
-#[doc(hidden)]
 pub mod raft;
 
 pub mod judge;
-#[doc(hidden)]
 pub mod keys;
 
 mod explain;
 
-#[doc(hidden)]
 pub mod engines;
 
 pub mod models;
@@ -75,7 +69,6 @@ pub use engines::oracle;
 pub use judge::{JudgeError, Judgement, linearizability_of};
 pub use limits::{Cancel, Limits};
 pub use model::{Access, RegisterView};
-#[doc(hidden)]
 pub use model::{Interval, Proposal};
 pub use model::{Model, ModelError, NilReads};
 pub use results::{Anomaly, Check, Counterexample, Findings, Pattern, Report, Verdict};

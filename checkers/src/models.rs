@@ -26,7 +26,6 @@ mod versioned_register;
 use histories::Value;
 use thiserror::Error;
 
-#[doc(hidden)]
 pub use self::{
     append_list::{AppendList, AppendListOp},
     bank::{Bank, BankOp, Transfer},
@@ -94,7 +93,6 @@ registry! {
     }
 }
 
-#[doc(hidden)]
 impl ModelKind {
     /// Returns what the model's operations act on.
     pub fn object(self) -> Object {
@@ -115,7 +113,6 @@ impl ModelKind {
 /// The error for an unknown model name.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[error("no model is named {name:?} (known: {})", known::<ModelKind>())]
-#[doc(hidden)]
 pub struct UnknownModel {
     /// The name asked for.
     pub name: String,

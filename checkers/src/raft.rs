@@ -203,7 +203,6 @@ impl Checker {
     }
 
     /// Reads each source to its end before the next, so that a node's lines may go on in a later one.
-    #[doc(hidden)]
     #[must_use]
     pub fn in_sequence(mut self) -> Self {
         self.merge.is_sequential = true;
@@ -211,7 +210,6 @@ impl Checker {
     }
 
     /// Whether a node has lines in several sources, which only [`Checker::in_sequence`] can order.
-    #[doc(hidden)]
     pub fn needs_sequence(&self) -> bool {
         self.output.has_split_node && !self.merge.is_sequential
     }
@@ -388,13 +386,11 @@ impl Checker {
     }
 
     /// Like [`Checker::take_milestones`], with the field `group` of each.
-    #[doc(hidden)]
     pub fn take_grouped_milestones(&mut self) -> Vec<(usize, Option<String>, Milestone)> {
         std::mem::take(&mut self.output.milestones)
     }
 
     /// Like [`Checker::state`], in one group.
-    #[doc(hidden)]
     pub fn state_in(&self, source: usize, group: Option<&str>) -> Option<NodeState> {
         let cluster = self.clusters.get(&group.map(|name| Id(name.into())))?;
         let (mut members, mut state) = (cluster.members.iter(), NodeState::default());

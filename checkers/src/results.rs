@@ -9,7 +9,6 @@ mod lanes;
 mod pattern;
 mod verdict;
 
-#[doc(hidden)]
 pub use self::{
     cycle::{Cycle, EdgeKind, Step},
     findings::{Anomaly, Findings, Isolation, Latency, Witness},

@@ -1,8 +1,8 @@
 //! A cluster: the nodes and their network.
 
+mod clock_watcher;
 mod disks;
 mod images;
-mod keeper;
 mod patience;
 pub(crate) mod replacements;
 mod simulated;
@@ -26,7 +26,7 @@ use faults::{
 };
 use histories::Value;
 
-use crate::cluster::keeper::Keeper;
+use crate::cluster::clock_watcher::ClockWatcher;
 use crate::disk::NodeDisk;
 use crate::error::ClusterError;
 use crate::exit::{ExitCallback, tail_text};
@@ -92,7 +92,6 @@ pub struct ClusterOptions {
     /// What the disks guarantee.
     pub disk_model: DiskModel,
     /// Whether segmentation offload stays on under packet faults.
-    #[doc(hidden)]
     pub keeps_offload: bool,
     /// What follows the starts and exits of nodes.
     pub supervision: Supervision,
@@ -102,19 +101,15 @@ pub struct ClusterOptions {
     /// or a relay.
     pub localhost: BTreeMap<Name, Vec<u16>>,
     /// The ports that every node has for itself.
-    #[doc(hidden)]
     pub common_ports: BTreeSet<u16>,
     /// Whether TCP goes through a relay in plain mode.
-    #[doc(hidden)]
     pub relaying: Relaying,
     /// Whether no fault will reach the clients, so that their connections need not take the relay.
-    #[doc(hidden)]
     pub spares_clients: bool,
     /// The programs that a fault can hit alone.
     pub programs: ProgramNames,
     /// The file in which each node's disk is recorded from its first start, and the time that the
     /// recording counts from.
-    #[doc(hidden)]
     pub recordings: BTreeMap<Name, (PathBuf, Instant)>,
     /// An agent runs in plain mode, but as root it can still mount disks.
     pub(crate) is_agent: bool,
@@ -142,13 +137,12 @@ pub struct Cluster {
     simulated: Option<Simulated>,
     /// Whether nodes have FUSE disks, or why not.
     disks: Result<(), Unavailable>,
-    clock_keeper: Keeper,
+    clock_watcher: ClockWatcher,
     /// The cached result of the trial for clock faults.
     clocks_tried: OnceLock<Result<(), Unavailable>>,
     /// The cached result of the trial for time namespaces.
     boots_tried: OnceLock<Result<(), Unavailable>>,
     /// The system's own interfaces.
-    #[doc(hidden)]
     pub interfaces: Interfaces,
     /// Without it, no node can be replaced.
     renewal: Option<Renewal>,
@@ -248,7 +242,7 @@ impl Cluster {
             network,
             relay,
             confinement,
-            clock_keeper: Keeper::default(),
+            clock_watcher: ClockWatcher::default(),
             clocks_tried: OnceLock::new(),
             boots_tried: OnceLock::new(),
             disks,
@@ -271,7 +265,6 @@ impl Cluster {
 
     /// Prepares and starts these nodes for the first time, and waits until each is ready. The limit
     /// grows within `limits_ms` while the nodes are at work.
-    #[doc(hidden)]
     pub fn launch(
         &self,
         nodes: &[Name],
@@ -292,7 +285,6 @@ impl Cluster {
     }
 
     /// Prepares these nodes for their first start, and leaves that to the caller.
-    #[doc(hidden)]
     pub fn prepare(&self, nodes: &[Name]) -> Result<(), ClusterError> {
         nodes.iter().try_for_each(|name| {
             let node = self.node(name)?;
@@ -348,7 +340,6 @@ impl Cluster {
     }
 
     /// Returns whether a thread of a node is running, or waits for a processor.
-    #[doc(hidden)]
     pub fn is_busy(&self, node: &str) -> bool {
         let pids = self.node_pids(node).unwrap_or_default().into_iter();
         let threads = pids.filter_map(|pid| procfs::process::Process::new(pid).ok()?.tasks().ok());
@@ -385,7 +376,7 @@ impl Cluster {
         distortions: &[(u64, Distortion)],
     ) -> Result<Value, ClusterError> {
         let evidence = self.node(node)?.set_distortions(clock, distortions)?;
-        let kept = self.clock_keeper.watch(&self.nodes);
+        let kept = self.clock_watcher.watch(&self.nodes);
         kept.map_err(|error| ClusterError::Node {
             action: "look after the clocks of",
             node: node.into(),

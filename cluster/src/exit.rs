@@ -44,7 +44,6 @@ impl RestartPolicy {
 
 impl NodeExit {
     /// Describes its status, such as `exit status 137 (signal 9)`.
-    #[doc(hidden)]
     pub fn how(&self) -> String {
         match (self.status.code(), self.status.signal()) {
             (Some(code), _) if code > 128 => format!("exit status {code} (signal {})", code - 128),
@@ -55,21 +54,18 @@ impl NodeExit {
     }
 
     /// Returns its crash, if its signal or its last lines show one.
-    #[doc(hidden)]
     pub fn crash(&self) -> Option<Crash> {
         let by_signal = self.status.signal().map(|signal| 128 + signal);
         Crash::of_exit(self.status.code().or(by_signal)?, &self.last_lines)
     }
 
     /// Returns the error that it logged before it exited on purpose with an error status.
-    #[doc(hidden)]
     pub fn error(&self) -> Option<Crash> {
         let gave_up = matches!(self.status.code(), Some(1..128 | 255)) && self.crash().is_none();
         Crash::last_error(&self.last_lines).filter(|_| gave_up)
     }
 
     /// Describes the exit without the last lines.
-    #[doc(hidden)]
     pub fn summary(&self) -> String {
         format!("node {} ended unexpectedly with {}", self.node, self.how())
     }

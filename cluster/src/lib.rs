@@ -25,43 +25,29 @@
 // Portable modules have parts that only a run uses.
 #![cfg_attr(not(target_os = "linux"), allow(dead_code))]
 
-#[doc(hidden)]
 pub mod crash;
 #[cfg(target_os = "linux")]
-#[doc(hidden)]
 pub mod debugging;
 #[cfg(target_os = "linux")]
-#[doc(hidden)]
 pub mod doctor;
 #[cfg(target_os = "linux")]
-#[doc(hidden)]
 pub mod hidden;
 #[cfg(target_os = "linux")]
-#[doc(hidden)]
 pub mod network;
 #[cfg(target_os = "linux")]
-#[doc(hidden)]
 pub mod node;
-#[doc(hidden)]
 pub mod programs;
 #[cfg(target_os = "linux")]
-#[doc(hidden)]
 pub mod raft_trace;
 #[cfg_attr(not(target_os = "linux"), path = "remote/elsewhere.rs")]
-#[doc(hidden)]
 pub mod remote;
 #[cfg(target_os = "linux")]
-#[doc(hidden)]
 pub mod sandbox;
 #[cfg(target_os = "linux")]
-#[doc(hidden)]
 pub mod sdk;
-#[doc(hidden)]
 pub mod selection;
 #[cfg_attr(not(target_os = "linux"), path = "switch/elsewhere.rs")]
-#[doc(hidden)]
 pub mod switch;
-#[doc(hidden)]
 pub mod trace;
 
 #[cfg(target_os = "linux")]
@@ -86,7 +72,6 @@ mod mode;
 mod process;
 
 #[cfg(target_os = "linux")]
-#[doc(hidden)]
 pub use {
     cluster::{
         Cluster, ClusterOptions, ClusterSpec, ProgramNames, Teardown, replacements::Incarnation,

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 /// Folders that an ordinary user's PATH often lacks.
-const SBIN_FOLDERS: [&str; 3] = ["/usr/local/sbin", "/usr/sbin", "/sbin"];
+const SBIN_FOLDERS: &str = "/usr/local/sbin:/usr/sbin:/sbin";
 
 /// Finds an executable by name, in PATH and the sbin folders, or by path. A `*` component in a path
 /// matches any name, and the last match in sort order wins.
@@ -15,11 +15,8 @@ pub fn find(candidate: &str) -> Option<PathBuf> {
 }
 
 fn in_path(name: &str) -> Option<PathBuf> {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let folders = std::env::split_paths(&path).chain(SBIN_FOLDERS.map(PathBuf::from));
-    folders
-        .map(|folder| folder.join(name))
-        .find(|path| is_program(path))
+    let in_sbin = |_| which::which_in(name, Some(SBIN_FOLDERS), "/");
+    which::which(name).or_else(in_sbin).ok()
 }
 
 fn expand(path: &Path) -> Option<PathBuf> {

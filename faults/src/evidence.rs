@@ -10,10 +10,8 @@ mod reordered;
 use histories::{Fault, FaultSpan, Value, from_value};
 use serde::{Deserialize, Serialize};
 
-#[doc(hidden)]
 pub use gaps::DiskGap;
 pub use losses::{Losses, NameChange};
-#[doc(hidden)]
 pub use reordered::{FileChange, Reordered};
 
 use crate::aim::Shape;
@@ -82,7 +80,6 @@ pub fn has_promoted(fault: &FaultSpan) -> bool {
 }
 
 /// Returns whether the cluster agreed at a fault's end to make its targets voters again.
-#[doc(hidden)]
 pub fn has_rejoined(fault: &FaultSpan) -> bool {
     fault.targets.iter().all(|node| {
         let evidence = fault.heal_evidence.get(node);
@@ -92,7 +89,6 @@ pub fn has_rejoined(fault: &FaultSpan) -> bool {
 }
 
 /// Returns whether a node that a fault emptied was ready at that fault's end.
-#[doc(hidden)]
 pub fn became_ready(fault: &FaultSpan, node: &str) -> bool {
     let evidence = fault.heal_evidence.get(node);
     evidence.and_then(|evidence| evidence.get("ready")) == Some(&Value::Bool(true))
@@ -102,7 +98,6 @@ pub fn became_ready(fault: &FaultSpan, node: &str) -> bool {
 ///
 /// # Errors
 /// Returns the cluster's reason, or else the report.
-#[doc(hidden)]
 pub fn confirmation(report: &Value, node: &str, part: Part) -> Result<(), basics::Error> {
     match Reported::of(report) {
         Some(reported) if reported.confirms(node, part) => Ok(()),
@@ -116,14 +111,12 @@ pub fn confirmation(report: &Value, node: &str, part: Part) -> Result<(), basics
 }
 
 /// Returns why a step of a fault failed. Empty if it did not.
-#[doc(hidden)]
 pub fn errors(event: &Fault) -> Vec<String> {
     let errors = event.evidence.get("errors").and_then(from_value);
     errors.unwrap_or_default()
 }
 
 /// Returns whether a fault's healing starts its nodes anew, without their log, term and vote.
-#[doc(hidden)]
 pub fn empties_nodes(fault: &FaultSpan) -> bool {
     let mut reports = entries(&fault.inject_evidence);
     fault.kind.parse().is_ok_and(Kind::empties_nodes)

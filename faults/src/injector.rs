@@ -17,7 +17,6 @@ use crate::target::{Name, Target, TargetError};
 
 /// Is called while a step of a fault waits for the system, and may take steps of others. Returns
 /// how soon to call it again.
-#[doc(hidden)]
 pub type Meanwhile<'a> = &'a mut dyn FnMut(&mut Injector) -> Duration;
 
 /// Tracks the active faults. The controller's walker calls [`begin`](Injector::begin),
@@ -158,7 +157,6 @@ impl Injector {
         self.inject_while(id, target, &mut |_| Duration::MAX)
     }
 
-    #[doc(hidden)]
     pub fn inject_while(
         &mut self,
         id: u64,
@@ -182,7 +180,6 @@ impl Injector {
         self.beat_while(id, target, &mut |_| Duration::MAX)
     }
 
-    #[doc(hidden)]
     pub fn beat_while(
         &mut self,
         id: u64,
@@ -213,7 +210,6 @@ impl Injector {
         self.heal_while(id, target, &mut |_| Duration::MAX)
     }
 
-    #[doc(hidden)]
     pub fn heal_while(
         &mut self,
         id: u64,
@@ -284,7 +280,6 @@ impl Injector {
     }
 
     /// Returns the IDs of the open faults, in the order of [`heal_all`](Self::heal_all).
-    #[doc(hidden)]
     pub fn healing_order(&self) -> Vec<u64> {
         let mut open = Vec::from_iter(self.active.iter().rev());
         open.sort_by_key(|active| active.action.kind().heals_by_change());
@@ -313,7 +308,6 @@ impl Injector {
     }
 
     /// Returns the nodes whose replacement is not finished, each after the ID of its fault.
-    #[doc(hidden)]
     pub fn replacements(&self) -> impl Iterator<Item = (u64, &Name)> {
         let replacements = self.holds.replacements.iter();
         replacements.map(|(node, replacement)| (replacement.fault, node))
@@ -321,7 +315,6 @@ impl Injector {
 
     /// Returns the IDs of the replacements whose new node has been started, of the change whose node is
     /// being readmitted, and of the restarts whose node is shutting down.
-    #[doc(hidden)]
     pub fn transitions(&self) -> impl Iterator<Item = u64> {
         let replacements = self.holds.replacements.values();
         replacements
@@ -331,13 +324,11 @@ impl Injector {
     }
 
     /// Returns whether no fault is open, and every node is known to be a voter.
-    #[doc(hidden)]
     pub fn is_calm(&self) -> bool {
         self.active.is_empty() && self.holds.are_members_settled()
     }
 
     /// Returns the nodes that are being replaced, and those that the cluster has not taken back.
-    #[doc(hidden)]
     pub fn outsiders(&self) -> impl Iterator<Item = &Name> {
         self.holds
             .replacements

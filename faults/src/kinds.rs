@@ -50,11 +50,8 @@ mod upgrade;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantArray};
 
-#[doc(hidden)]
 pub use common::{Family, FaultError, Processes, Profile, Undo};
-#[doc(hidden)]
 pub use crash_point::{CrashKind, Moment, Point};
-#[doc(hidden)]
 pub use failpoint::FailpointAction;
 
 use crate::aim::Aim;
@@ -66,7 +63,7 @@ use common::{About, Draws, FaultKind};
 /// [`FaultKind`]. The struct's name in kebab case names the kind in plans, options and histories.
 macro_rules! kinds {
     ($($module:ident::$kind:ident,)+) => {
-        $(#[doc(hidden)] pub use $module::$kind;)+
+        $(pub use $module::$kind;)+
 
         /// The kinds of faults.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -82,7 +79,6 @@ macro_rules! kinds {
         #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
         #[serde(tag = "fault", rename_all = "kebab-case")]
         #[non_exhaustive]
-        #[doc(hidden)]
         pub enum Action { $($kind($kind)),+ }
 
         impl Action {
@@ -158,7 +154,6 @@ kinds! {
     cut_after::CutAfter,
 }
 
-#[doc(hidden)]
 impl Action {
     /// Returns whether it acts on links or connections of the clients.
     pub fn reaches_clients(&self) -> bool {

@@ -17,26 +17,18 @@
 //! This crate reads no clock and does not depend on workloads. Calls block until the cluster has
 //! completed the action.
 
-#[doc(hidden)]
 pub mod aim;
-#[doc(hidden)]
 pub mod evidence;
-#[doc(hidden)]
 pub mod injector;
 pub mod kinds;
-#[doc(hidden)]
 pub mod liveness;
 mod names;
-#[doc(hidden)]
 pub mod scenario;
-#[doc(hidden)]
 pub mod schedule;
-#[doc(hidden)]
 pub mod target;
 
 pub use aim::{Direction, Peers, Role, Shape};
 pub use kinds::Profile;
-#[doc(hidden)]
 pub use names::UnknownName;
 pub use scenario::Timing;
 pub use schedule::Rhythm;

@@ -32,10 +32,8 @@ use std::ops::RangeInclusive;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantArray};
 
-#[doc(hidden)]
 pub use combination::{Combination, Product, Traits};
 pub use commands::Offer;
-#[doc(hidden)]
 pub use custom::{Mistake, ScenarioFile};
 pub use draw::{Scene, Staging};
 use script::Script;
@@ -59,10 +57,8 @@ pub struct Timing {
 }
 
 /// The most by which a campaign multiplies the waits of a scenario that misses its state.
-#[doc(hidden)]
 pub const PATIENCE_MAX: u64 = 4;
 /// From this many writes on, making a node lag is most of what a scenario costs.
-#[doc(hidden)]
 pub const COSTLY_LAG_WRITES: u64 = 1_500;
 /// No scenario waits for more writes.
 const LAG_WRITES_MAX: u64 = 25_000;
@@ -70,7 +66,6 @@ const LAG_WRITES_MAX: u64 = 25_000;
 impl Timing {
     /// Returns how many writes a node must miss to need a snapshot, or `None` if that is unknown or
     /// too many. A `patience` above 1 says that the definition's figures did not suffice.
-    #[doc(hidden)]
     pub fn lag_writes(self, trailing_writes: Option<u64>, patience: u64) -> Option<u64> {
         // A snapshot may come late, and many systems keep the log since the one before.
         let between = self.snapshot_writes.map(|count| count.saturating_mul(2));
@@ -436,13 +431,11 @@ impl Scenario {
     }
 
     /// Returns whether a walk can draw all that it can.
-    #[doc(hidden)]
     pub fn is_part_of_walk(self) -> bool {
         matches!(self, Scenario::SingleFaults | Scenario::Generated)
     }
 
     /// The kinds that it cannot do without.
-    #[doc(hidden)]
     pub fn needed_kinds(self) -> &'static [Kind] {
         self.pattern().needs
     }
@@ -458,7 +451,6 @@ impl Scenario {
     }
 
     /// The state without which it gets nowhere. Mostly that is its aim.
-    #[doc(hidden)]
     pub fn first_state(self) -> State {
         match self.load() {
             Load::Snapshots => State::SnapshotInstalled,

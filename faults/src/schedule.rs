@@ -77,16 +77,12 @@ pub struct Planned {
     pub targets_get: Option<Operations>,
     /// If set, the clients send this many operations to its first target, and make none of their own
     /// while it lasts.
-    #[doc(hidden)]
     pub operations: Option<u64>,
     /// Whether it hits the cluster's first start. Such faults are over before any client begins.
-    #[doc(hidden)]
     pub first_start: bool,
     /// Whether it keeps to its order, and so hits nodes that are paused or down too.
-    #[doc(hidden)]
     pub exact: bool,
     /// Whether the run goes on to its ending once this fault is over.
-    #[doc(hidden)]
     pub ends_run: bool,
 }
 
@@ -319,7 +315,6 @@ impl Planned {
     }
 
     /// Like `conditions`, but each alternative comes by itself, and without a time limit.
-    #[doc(hidden)]
     pub fn alternatives(&self) -> impl Iterator<Item = &Condition> {
         self.conditions().flat_map(Condition::alternatives)
     }

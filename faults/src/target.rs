@@ -25,7 +25,6 @@ pub use disks::{Crash, Damage, DiskModel, DiskRule, Disks, Spot};
 pub use failpoints::{Arming, Failpoints, no_failpoints};
 pub use files::{Census, FileAccess, FileOperation, Harm, Trap};
 pub use names::{Names, no_names};
-#[doc(hidden)]
 pub use network::CountedCuts;
 pub use network::{
     Checksums, Delays, Distribution, Link, Network, NetworkAbility, Rule, RuleCounts, Treatment,

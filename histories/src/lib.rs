@@ -14,16 +14,13 @@
 #[cfg(test)]
 mod chance;
 mod drains;
-#[doc(hidden)]
 pub mod edn;
-#[doc(hidden)]
 pub mod envelope;
 mod event;
 mod events;
 mod fault;
 mod formats;
 #[cfg(any(test, feature = "fuzz"))]
-#[doc(hidden)]
 pub mod fuzz;
 mod history;
 mod json;
@@ -47,8 +44,7 @@ pub use history::{History, Operation, Outcome, Point};
 pub use operations::Operations;
 pub use value::Value;
 
-// For Whitewater's other crates, and released.
-#[doc(hidden)]
+// For Whitewater's other crates.
 pub use {
     event::{Event, EventType, Process},
     events::{EVENTS_MAX, Events, Iter, List, Packed, Symbol},

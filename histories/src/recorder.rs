@@ -185,7 +185,6 @@ impl Recorder {
     }
 
     /// Like `start_as`, with the time for which the writer lets events gather.
-    #[doc(hidden)]
     pub fn start_lingering(
         linger: Duration,
         encoding: Encoding,
@@ -342,7 +341,6 @@ impl Recorder {
     /// # Errors
     ///
     /// Fails if the history cannot be written.
-    #[doc(hidden)]
     pub fn copy(&self, event: Event, position: Position) -> Result<Point, RecordError> {
         let time_ns = event.time_ns;
         self.record_at(event, position, Some(time_ns))

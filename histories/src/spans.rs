@@ -61,7 +61,6 @@ impl History {
 
 impl FaultSpan {
     /// Returns from when operations can meet the fault, or `None` if it was never injected.
-    #[doc(hidden)]
     pub fn acts_from(&self) -> Option<Point> {
         // A command has already done its work when it counts as injected.
         let running = self.begin.filter(|_| &*self.kind == "command");

@@ -8,7 +8,6 @@
 //! - [`bugs`] lists the switchable bugs, and [`cli`] is the command line.
 
 // A part of Whitewater, not of its documented interface.
-#![doc(hidden)]
 
 pub mod bugs;
 pub mod cli;

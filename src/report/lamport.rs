@@ -15,7 +15,7 @@ const ROWS_MAX: usize = 600;
 /// Rows after the violation.
 const ROWS_AFTER: usize = 20;
 const ROW_PX: usize = 14;
-/// Room for the times on the left, and for the names on top.
+/// Admission for the times on the left, and for the names on top.
 const LEFT_PX: usize = 150;
 const TOP_PX: usize = 44;
 /// The number of rows after which the process names are repeated.

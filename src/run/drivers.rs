@@ -15,7 +15,7 @@ use cluster::{Logs, Program, ProgramSpec};
 use seeds::{Purpose, Stream};
 
 use super::clock::Clock;
-use super::monitors::logs::Keeper;
+use super::monitors::logs::LogWatcher;
 use crate::notes::drivers::{Obstacle, TestEnd, TestEnded, Tests};
 use crate::plan::drivers::{Part, Test, TestPlan};
 use crate::store::{RunFolder, TESTS};
@@ -39,7 +39,7 @@ const LINE_CHARS_MAX: usize = 300;
 /// What the tests need of their run.
 pub struct Surroundings<'a> {
     pub folder: &'a RunFolder,
-    pub logs: &'a Keeper,
+    pub logs: &'a LogWatcher,
     pub clock: &'a Clock,
     pub env: Vec<(OsString, OsString)>,
     pub record: Box<dyn Fn(TestEnded) + Send + Sync + 'a>,

@@ -16,7 +16,7 @@ use histories::{Fault, FaultPhase, Value};
 
 use super::drivers::quiet::Quiet;
 use super::monitors::disks::DiskWatch;
-use super::monitors::logs::Keeper;
+use super::monitors::logs::LogWatcher;
 use super::pace::Pace;
 use super::phase::{Phase, Signal};
 use crate::notes::schedule::{Cited, Departure, Late, Paced};
@@ -64,7 +64,7 @@ pub struct Nemesis<'a> {
     /// Whether every node answers and all agree on one leader.
     pub all_follow: &'a dyn Fn() -> bool,
     /// What the nodes log.
-    pub logs: &'a Keeper,
+    pub logs: &'a LogWatcher,
     /// Examines the cluster between two scenarios. It is told whether all faults are healed.
     pub checkpoint: &'a dyn Fn(bool, &mut Injector),
     /// Starts the nodes, if the schedule is that of their first start.

@@ -1,8 +1,8 @@
 //! The machine's load. A run under load is another experiment: its timeouts fire earlier.
 
+mod admission;
 #[cfg_attr(not(target_os = "linux"), path = "load/elsewhere.rs")]
 mod gauge;
-mod room;
 mod slots;
 
 use std::collections::BTreeMap;
@@ -13,8 +13,8 @@ use basics::{Error, Result};
 
 use crate::plan::SandboxMode;
 use crate::plan::format::Plan;
-pub(crate) use room::Demand;
-use room::{Reading, Room, Usage};
+pub(crate) use admission::Demand;
+use admission::{Admission, Reading, Usage};
 pub(crate) use slots::Slots;
 
 /// A cluster and its clients at full speed keep about this many processors busy.
@@ -76,7 +76,7 @@ type Measured = (Reading, BTreeMap<PathBuf, Usage>);
 
 /// The machine's room for runs, and the readings that keep it up to date.
 pub(crate) struct Pace {
-    pub room: Room,
+    pub room: Admission,
     readings: Receiver<Measured>,
 }
 
@@ -84,7 +84,7 @@ impl Pace {
     /// Begins to measure the machine, and the disk of `store`.
     pub fn new(store: &Path) -> Self {
         Pace {
-            room: Room::new(processors()),
+            room: Admission::new(processors()),
             readings: gauge::start(store),
         }
     }

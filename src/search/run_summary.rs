@@ -27,9 +27,9 @@ use crate::plan::images::Booted;
 use crate::plan::lacks::checks::OffCheck;
 use crate::plan::secrets::spotting::starred;
 use crate::report::text::not_tried;
-use crate::search::campaign::{Detour, Doubt, is_suspect};
+use crate::search::campaign::{Doubt, Omission, is_suspect};
 use crate::search::explain::{Explanation, Need};
-use crate::search::inside::Inside;
+use crate::search::instrumentation::Instrumentation;
 use crate::search::rate::Rate;
 use crate::search::shrink::original::optional_operations;
 use crate::search::signature::Signature;
@@ -164,8 +164,12 @@ pub struct RunSummary {
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) stages: BTreeSet<Stage>,
     /// What it went without, to get past its campaign's frequent problems.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub(crate) detours: BTreeSet<Detour>,
+    #[serde(
+        rename = "detours",
+        default,
+        skip_serializing_if = "BTreeSet::is_empty"
+    )]
+    pub(crate) omissions: BTreeSet<Omission>,
     /// Whether it showed a problem whose check it went without.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) showed_set_aside: bool,
@@ -196,7 +200,7 @@ pub struct RunSummary {
     pub(crate) accepted: BTreeSet<Accepted>,
     /// Its assertions and failpoints, until a campaign has added them to its own.
     #[serde(skip)]
-    pub(crate) inside: Inside,
+    pub(crate) inside: Instrumentation,
     /// Its abstract cluster states, likewise.
     #[serde(skip)]
     pub(crate) cluster_states: BTreeSet<u32>,
@@ -432,7 +436,7 @@ impl RunSummary {
                 .unwrap_or_default()
                 .0,
             crash_points: crash_points(outcome),
-            inside: judged.map_or_else(Inside::default, |it| Inside::of(&it.0)),
+            inside: judged.map_or_else(Instrumentation::default, |it| Instrumentation::of(&it.0)),
             settings: as_options(&outcome.plan),
             scenarios,
             reached,

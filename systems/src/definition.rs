@@ -510,7 +510,6 @@ impl Ready {
     }
 
     /// Returns the range within which the limit of the first start may grow.
-    #[doc(hidden)]
     pub fn limits_ms(&self) -> std::ops::RangeInclusive<u64> {
         const GROWN_MS_MAX: u64 = 120_000;
         match self.limit_ms() {

@@ -39,10 +39,8 @@ pub struct Layout<'a> {
     /// The nodes of every group, if the system has groups.
     pub groups: &'a BTreeMap<String, Vec<Place>>,
     /// How often each node has been replaced. It may be empty if none has.
-    #[doc(hidden)]
     pub replacements: &'a [AtomicUsize],
     /// The indexes of the nodes that lists leave out, since they are no members.
-    #[doc(hidden)]
     pub outsiders: &'a [usize],
 }
 

@@ -7,24 +7,18 @@
 //! This crate starts no processes and does not use the network. `parse` reads TOML, with errors
 //! that give the line, the field and a suggested correction.
 
-#[doc(hidden)]
 pub mod built_in;
 mod captured;
-#[doc(hidden)]
 pub mod definition;
-#[doc(hidden)]
 pub mod layout;
-#[doc(hidden)]
 pub mod parse;
 mod read;
 #[cfg(test)]
 mod schema;
 mod scope;
-#[doc(hidden)]
 pub mod tls;
 mod validate;
 
-#[doc(hidden)]
 pub use captured::Captured;
 #[doc(hidden, no_inline)]
 pub use definition::{
@@ -32,5 +26,4 @@ pub use definition::{
     Status as Standing, Test, Times, Vary, Version, is_version_name, version_numbers,
 };
 pub use parse::Problem;
-#[doc(hidden)]
 pub use scope::{Place, Scope};

@@ -4,7 +4,6 @@ use std::fmt;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-#[doc(hidden)]
 pub use basics::nearest;
 use serde::de::DeserializeOwned;
 use toml::de::{DeTable, DeValue};

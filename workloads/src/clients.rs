@@ -20,25 +20,15 @@
 //!    system must give the position of exactly this write, or of the write whose value was read.
 //! 8. **A pinned client contacts only its node.** A redirect is then a `Fail`.
 
-#[doc(hidden)]
 pub mod etcd;
-#[doc(hidden)]
 pub mod generic;
-#[doc(hidden)]
 pub mod http;
-#[doc(hidden)]
 pub mod mysql;
-#[doc(hidden)]
 pub mod none;
-#[doc(hidden)]
 pub mod postgres;
-#[doc(hidden)]
 pub mod program;
-#[doc(hidden)]
 pub mod raft_kv;
-#[doc(hidden)]
 pub mod redis;
-#[doc(hidden)]
 pub mod zookeeper;
 
 // A new client comes last, so that its name is not reserved.
@@ -61,11 +51,8 @@ registry::built_in![
 mod complaints;
 mod effect;
 mod login;
-#[doc(hidden)]
 pub mod options;
-#[doc(hidden)]
 pub mod over_kv;
-#[doc(hidden)]
 pub mod padded;
 mod position;
 mod process_group;
@@ -74,7 +61,6 @@ mod registry;
 mod route;
 #[cfg(test)]
 mod scripted;
-#[doc(hidden)]
 pub mod sql;
 mod tcp;
 #[cfg(test)]
@@ -89,8 +75,6 @@ use effect::Effect;
 pub use login::Login;
 use position::log_position;
 pub use registry::register;
-#[doc(hidden)]
 pub use {complaints::Complaints, options::Factory, protocol::Node};
 
-#[doc(hidden)]
 pub use crate::data::Data;

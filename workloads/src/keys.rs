@@ -70,7 +70,6 @@ impl KeyRing {
     }
 
     /// Replaces this key now, if it is the first of its slot and still in use.
-    #[doc(hidden)]
     pub fn retire(&self, key: &Value) {
         if let Some(slot) = (0..self.slots()).find(|slot| self.key(*slot, 0) == *key) {
             self.begun[slot as usize].fetch_max(self.ops_per_key, Ordering::Relaxed);
@@ -78,14 +77,12 @@ impl KeyRing {
     }
 
     /// Returns how many keys each slot has had.
-    #[doc(hidden)]
     pub fn generations(&self) -> Vec<u64> {
         let counts = self.begun.iter().map(|begun| begun.load(Ordering::Relaxed));
         Vec::from_iter(counts.map(|begun| begun.div_ceil(self.ops_per_key)))
     }
 
     /// Counts the keys of these [`generations`](Self::generations) as used and retired.
-    #[doc(hidden)]
     pub fn continue_after(&self, generations: &[u64]) {
         for (begun, generations) in self.begun.iter().zip(generations) {
             begun.store(generations * self.ops_per_key, Ordering::Relaxed);

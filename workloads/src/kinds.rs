@@ -24,7 +24,6 @@ use basics::{Error, Result};
 pub(crate) use descriptor::names_of;
 pub use descriptor::{Draws, Reads, WorkloadKind};
 use parking_lot::RwLock;
-#[doc(hidden)]
 pub use {
     kv::KV,
     register::REGISTER,
@@ -35,7 +34,6 @@ pub use crate::data::Data;
 pub use crate::generators::weighted::Draw;
 
 /// The built-in workloads.
-#[doc(hidden)]
 pub static BUILT_IN: &[&WorkloadKind] = &[
     &register::REGISTER,
     &kv::KV,
@@ -96,19 +94,16 @@ pub(crate) fn check_new_name(what: &str, name: &str, taken: &[&str]) -> Result<(
 }
 
 /// Returns the built-in workloads, then the registered ones.
-#[doc(hidden)]
 pub fn all() -> Vec<&'static WorkloadKind> {
     [BUILT_IN, &REGISTERED.read()].concat()
 }
 
 /// Returns the names of [`all`] workloads.
-#[doc(hidden)]
 pub fn names() -> Vec<&'static str> {
     all().iter().map(|it| it.name).collect()
 }
 
 /// Returns the workload with this name, if there is one.
-#[doc(hidden)]
 pub fn find(name: &str) -> Option<&'static WorkloadKind> {
     built_in(name).or_else(|| REGISTERED.read().iter().copied().find(|it| it.name == name))
 }
@@ -117,7 +112,6 @@ pub fn find(name: &str) -> Option<&'static WorkloadKind> {
 ///
 /// # Errors
 /// Fails with the known names, and suggests the nearest.
-#[doc(hidden)]
 pub fn named(name: &str) -> Result<&'static WorkloadKind> {
     find(name).ok_or_else(|| match crate::foreign::find(name) {
         // The nearest of our names would be another check.

@@ -12,7 +12,6 @@
 mod client;
 pub mod clients;
 mod data;
-#[doc(hidden)]
 pub mod foreign;
 mod generators;
 mod keys;
@@ -21,7 +20,6 @@ mod operation;
 mod options;
 mod pattern;
 mod signature;
-#[doc(hidden)]
 pub mod template;
 mod workload;
 

@@ -139,7 +139,6 @@ pub fn assumptions(
 }
 
 /// Returns whether an update took effect.
-#[doc(hidden)]
 pub fn has_update(operations: &Operations<'_>) -> bool {
     operations.iter().any(|one| is_effective_update(&one))
 }

@@ -109,7 +109,6 @@ pub enum Monitored {
 }
 
 /// What an external model's own search has made of a part.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Proposal {

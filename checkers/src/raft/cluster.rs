@@ -9,7 +9,7 @@ use super::member::{Finding, Member};
 use super::node::Node;
 use super::rule::Rule;
 use super::rules::{Agreement, Step};
-use super::suspicion::{Proviso, Suspicion};
+use super::suspicion::{Precondition, Suspicion};
 use super::traced::{Traced, TracedSet};
 use super::words::Names;
 use super::{Output, Source};
@@ -167,15 +167,15 @@ impl Cluster {
                 && suspicion
                     .rule
                     .is_none_or(|rule| !source.settings.waive.contains(&rule));
-            let proviso = suspicion.proviso.take().filter(|proviso| {
+            let precondition = suspicion.precondition.take().filter(|precondition| {
                 // It may be taken back, and must then have hidden nothing.
-                is_named &= proviso.is_about_names();
-                !proviso.is_about_names() || self.misnaming(proviso).is_some()
+                is_named &= precondition.is_about_names();
+                !precondition.is_about_names() || self.misnaming(precondition).is_some()
             });
             let finding = match suspicion.rule {
                 Some(rule) => Finding::Violation(
                     self.violation(rule, suspicion, &event, sources, output.events),
-                    proviso,
+                    precondition,
                 ),
                 None => Finding::Contradiction(source.at(
                     event.place.line,
@@ -187,21 +187,21 @@ impl Cluster {
     }
 
     /// Returns how the trace may have given a node two names, by the lines so far.
-    fn misnaming(&self, proviso: &Proviso) -> Option<String> {
+    fn misnaming(&self, precondition: &Precondition) -> Option<String> {
         let is_listed = |node: &Id| self.agreement.members.contains(node);
-        match proviso {
-            Proviso::StaysDisputed(_) | Proviso::ShowsSnapshots => None,
-            Proviso::AreNodes(nodes)
+        match precondition {
+            Precondition::StaysDisputed(_) | Precondition::ShowsSnapshots => None,
+            Precondition::AreNodes(nodes)
                 if nodes.iter().all(is_listed)
                     || nodes.iter().all(|node| self.names.knows(node)) =>
             {
                 None
             }
-            Proviso::AreNodes([written, granted]) => Some(format!(
+            Precondition::AreNodes([written, granted]) => Some(format!(
                 "wrote a vote for `{}` and acts on one for `{}` (hint: name a node as its field `node` does, and write null for no vote)",
                 written.0, granted.0
             )),
-            Proviso::AreListed(nodes) => Some(format!(
+            Precondition::AreListed(nodes) => Some(format!(
                 "counts on `{}`, which no `members` lists (hint: name a node as its field `node` does, and list the learners)",
                 nodes.iter().find(|node| !is_listed(node))?.0
             )),
@@ -214,19 +214,19 @@ impl Cluster {
         for place in 0..self.members.len() {
             let member = &mut self.members[place];
             member.release(member.node.traced.with_receipts_of(seen), output);
-            for (proviso, violation) in std::mem::take(&mut self.members[place].provisional) {
-                let needs: &[_] = match proviso {
-                    Proviso::StaysDisputed(entry)
+            for (precondition, violation) in std::mem::take(&mut self.members[place].provisional) {
+                let needs: &[_] = match precondition {
+                    Precondition::StaysDisputed(entry)
                         if !self.agreement.contents.is_disputed(entry) =>
                     {
                         continue;
                     }
-                    Proviso::ShowsSnapshots if seen.has(Traced::Snapshot) => {
+                    Precondition::ShowsSnapshots if seen.has(Traced::Snapshot) => {
                         &[Traced::ReceiveSnapshot]
                     }
                     _ => &[],
                 };
-                let finding = match self.misnaming(&proviso).zip(violation.evidence.last()) {
+                let finding = match self.misnaming(&precondition).zip(violation.evidence.last()) {
                     Some((
                         deed,
                         Cited {

@@ -7,7 +7,7 @@ use super::event::Id;
 use super::findings::{Cited, NodeState, Violation};
 use super::node::Node;
 use super::rule::Rule;
-use super::suspicion::{Proviso, Suspicion};
+use super::suspicion::{Precondition, Suspicion};
 use super::traced::{Traced, TracedSet};
 
 /// How many terms of a log a picture shows.
@@ -37,12 +37,12 @@ pub(super) struct Member {
     /// What will count if the node turns out to trace the events that it lacked.
     pub deferred: Vec<(TracedSet, Finding)>,
     /// What will count unless the other nodes' lines explain it.
-    pub provisional: Vec<(Proviso, Violation)>,
+    pub provisional: Vec<(Precondition, Violation)>,
 }
 
 #[derive(Debug)]
 pub(super) enum Finding {
-    Violation(Violation, Option<Box<Proviso>>),
+    Violation(Violation, Option<Box<Precondition>>),
     Contradiction(String),
 }
 
@@ -116,8 +116,8 @@ impl Member {
         suspicion
             .rule
             .is_some_and(|rule| self.broken.contains(&rule))
-            || self.provisional.iter().any(|(proviso, violation)| {
-                suspicion.proviso.as_deref() == Some(proviso)
+            || self.provisional.iter().any(|(precondition, violation)| {
+                suspicion.precondition.as_deref() == Some(precondition)
                     && suspicion.rule == Some(violation.rule)
             })
             || self.deferred.iter().any(|(needs, finding)| {
@@ -134,14 +134,14 @@ impl Member {
                 self.broken.push(violation.rule);
                 output.violated(violation);
             }
-            Finding::Violation(mut violation, Some(proviso)) => {
-                if proviso.is_about_names() {
+            Finding::Violation(mut violation, Some(precondition)) => {
+                if precondition.is_about_names() {
                     self.distrust();
                 }
                 if !self.provisional.is_empty() {
                     (violation.before, violation.frames) = Default::default();
                 }
-                self.provisional.push((*proviso, violation));
+                self.provisional.push((*precondition, violation));
             }
             Finding::Contradiction(text) => {
                 self.distrust();

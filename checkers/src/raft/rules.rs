@@ -20,7 +20,7 @@ use super::Settings;
 use super::event::{Action, Evidence, Id, MessageType};
 use super::node::Node;
 use super::rule::Rule;
-use super::suspicion::{Proviso, Suspicion};
+use super::suspicion::{Precondition, Suspicion};
 use super::traced::Traced;
 use super::words::Names;
 pub(super) use agreement::Agreement;

@@ -6,7 +6,7 @@ use super::traced::{Traced, TracedSet};
 
 /// A condition that later lines of other nodes may decide.
 #[derive(Debug, Clone, PartialEq)]
-pub(super) enum Proviso {
+pub(super) enum Precondition {
     /// No node takes back its version of this entry.
     StaysDisputed(EntryId),
     /// The written vote and the one acted on are for two nodes, not for one under two names.
@@ -17,9 +17,9 @@ pub(super) enum Proviso {
     ShowsSnapshots,
 }
 
-impl Proviso {
+impl Precondition {
     pub fn is_about_names(&self) -> bool {
-        matches!(self, Proviso::AreNodes(_) | Proviso::AreListed(_))
+        matches!(self, Precondition::AreNodes(_) | Precondition::AreListed(_))
     }
 }
 
@@ -37,7 +37,7 @@ pub(super) struct Suspicion {
     pub flaw: String,
     /// The event at fault, if it is an earlier one that the current event has shown up.
     pub culprit: Option<Evidence>,
-    pub proviso: Option<Box<Proviso>>,
+    pub precondition: Option<Box<Precondition>>,
 }
 
 impl Suspicion {
@@ -56,7 +56,7 @@ impl Suspicion {
             evidence: Vec::new(),
             flaw: String::new(),
             culprit: None,
-            proviso: None,
+            precondition: None,
         }
     }
 
@@ -87,9 +87,9 @@ impl Suspicion {
         }
     }
 
-    pub fn provided(self, proviso: Proviso) -> Self {
+    pub fn provided(self, precondition: Precondition) -> Self {
         Suspicion {
-            proviso: Some(proviso.into()),
+            precondition: Some(precondition.into()),
             ..self
         }
     }

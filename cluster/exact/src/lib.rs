@@ -13,7 +13,6 @@
 //! Other systems than Linux on x86-64 can only read a [`Record`].
 
 #[cfg(target_os = "linux")]
-#[doc(hidden)]
 pub mod debugger;
 #[cfg_attr(
     not(all(target_os = "linux", target_arch = "x86_64")),
@@ -26,10 +25,8 @@ mod packet;
     allow(dead_code, reason = "only the engine writes records")
 )]
 pub mod record;
-#[doc(hidden)]
 pub mod relayed;
 mod request;
-#[doc(hidden)]
 pub mod sdk;
 
 use std::collections::BTreeMap;
@@ -38,7 +35,6 @@ use std::process::Command;
 
 use serde::{Deserialize, Serialize};
 
-#[doc(hidden)]
 pub use engine::supervise_with_debugger;
 pub use packet::{Body, Packet, Segment, Switch};
 pub use record::Record;

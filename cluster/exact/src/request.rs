@@ -23,7 +23,6 @@ pub fn is_inside() -> bool {
 
 /// Returns the pause between the probes of a wait. Under virtual time it
 /// grows, since a probe is over at once there and yet costs real time.
-#[doc(hidden)]
 pub fn probe_pause(usual: Duration, wait: Range<Instant>) -> Duration {
     const PAUSE_MAX: Duration = Duration::from_millis(500);
     match is_inside() {

@@ -15,7 +15,6 @@
 // Portable modules have parts that only a run uses.
 #![cfg_attr(not(target_os = "linux"), allow(dead_code))]
 
-#[doc(hidden)]
 pub mod challenges;
 
 mod client;
@@ -41,12 +40,10 @@ mod target;
 mod topology;
 
 #[cfg(target_os = "linux")]
-#[doc(hidden)]
 pub use {
     crate::cluster::{Cluster, ClusterSpec, OpenError},
     nodes::{Nodes, NodesSpec, StartError},
 };
-#[doc(hidden)]
 pub use {
     challenges::Challenge,
     client::{CallError, Client},

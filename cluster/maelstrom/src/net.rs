@@ -209,7 +209,6 @@ impl Net {
 
     /// Sets who is told of unexpected exits. Only the first call counts.
     #[cfg(target_os = "linux")]
-    #[doc(hidden)]
     pub fn on_exit(&self, callback: cluster::ExitCallback) {
         let _ = self.0.on_exit.set(callback);
     }

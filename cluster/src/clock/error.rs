@@ -95,6 +95,6 @@ impl From<ClockError> for Error {
 /// Returns whether a process still has an address space. An exiting process has none, and its files
 /// in /proc then belong to another user.
 fn has_memory(pid: Pid) -> bool {
-    let statm = std::fs::read_to_string(format!("/proc/{pid}/statm"));
-    statm.is_ok_and(|pages| !pages.starts_with("0 "))
+    let statm = procfs::process::Process::new(pid.as_raw()).and_then(|it| it.statm());
+    statm.is_ok_and(|pages| pages.size > 0)
 }

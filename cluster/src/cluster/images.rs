@@ -30,7 +30,6 @@ impl Cluster {
 
     /// Replaces the data of a node that was only prepared by the image of a crash just before
     /// `instant_ns` of a recording. Its next start is a restart.
-    #[doc(hidden)]
     pub fn restore_image(
         &self,
         name: &str,
@@ -54,7 +53,6 @@ impl Cluster {
 
     /// Makes paths into `former`, the folder that a node had when its image was recorded, lead into its
     /// present one, since the system may have stored them. Only the sandbox sees this.
-    #[doc(hidden)]
     pub fn redirect_folder(&self, name: &str, former: &Path) -> Result<()> {
         let data = &self.disk(name)?.0.spec.data_dir;
         // A bind mount would show what lies under the disk, which the node mounts in a namespace of its own.

@@ -12,7 +12,6 @@ use crate::files::empty_data;
 use crate::node::spec::NodeCommand;
 
 /// How a node is started after it was emptied, in place of what it was first given.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct Incarnation {
@@ -33,7 +32,6 @@ pub(super) type Renewal = Box<dyn Fn(&str, &[Name]) -> basics::Result<Incarnatio
 
 impl Cluster {
     /// Lets nodes be replaced, with commands and files that may differ each time.
-    #[doc(hidden)]
     pub fn set_renewal(&mut self, renewal: Renewal) {
         self.renewal = Some(renewal);
     }

@@ -6,7 +6,6 @@ use faults::{Name, Unavailable};
 
 use super::Cluster;
 
-#[doc(hidden)]
 impl Cluster {
     /// Returns how many bytes of payload each of these nodes has sent to each, if those are counted.
     pub fn traffic(&self, nodes: &[Name]) -> Option<Vec<Vec<u64>>> {

@@ -66,31 +66,7 @@ pub(super) fn matches(pattern: &str, path: &str) -> bool {
 
 /// In `pattern`, `*` stands for any characters, `/` included, and `?` for any one.
 fn glob(pattern: &str, path: &str) -> bool {
-    let (pattern, path): (Vec<char>, Vec<char>) =
-        (pattern.chars().collect(), path.chars().collect());
-    // `star` is the position to backtrack to after a mismatch.
-    let (mut at, mut in_path) = (0, 0);
-    let mut star: Option<(usize, usize)> = None;
-    while in_path < path.len() {
-        match pattern.get(at) {
-            Some('*') => {
-                star = Some((at, in_path));
-                at += 1;
-            }
-            Some(expected) if *expected == '?' || *expected == path[in_path] => {
-                at += 1;
-                in_path += 1;
-            }
-            _ => match star {
-                Some((begin, taken)) => {
-                    star = Some((begin, taken + 1));
-                    (at, in_path) = (begin + 1, taken + 1);
-                }
-                None => return false,
-            },
-        }
-    }
-    pattern[at..].iter().all(|rest| *rest == '*')
+    pattern == "*" || wildmatch::WildMatch::new(pattern).matches(path)
 }
 
 #[cfg(test)]

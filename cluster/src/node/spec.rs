@@ -90,7 +90,6 @@ pub type Check = Arc<dyn Fn(Ipv4Addr) -> basics::Result<()> + Send + Sync>;
 pub type OnStart = Arc<dyn Fn(&Name, &Entrance) + Send + Sync>;
 
 /// Gets a node that has outlived the time to stop, and its processes, which are killed afterwards.
-#[doc(hidden)]
 pub type OnOverdue = Arc<dyn Fn(&str, &[i32]) + Send + Sync>;
 
 /// What follows the starts and exits of nodes.
@@ -101,7 +100,6 @@ pub struct Supervision {
     pub policies: BTreeMap<Name, RestartPolicy>,
     /// Called on every start of a node, also the first.
     pub on_start: Option<OnStart>,
-    #[doc(hidden)]
     pub on_overdue: Option<OnOverdue>,
 }
 
@@ -121,7 +119,6 @@ impl NodeCommand {
     }
 
     /// Lets the node's init remove from this directory what the node's earlier starts have unpacked.
-    #[doc(hidden)]
     pub fn own_temporary_directory(&mut self, directory: impl Into<OsString>) {
         self.env.push((OWN_DIRECTORY.into(), directory.into()));
     }

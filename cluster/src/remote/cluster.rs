@@ -47,7 +47,6 @@ pub struct Remote {
     options: OnceLock<HostOptions>,
     examined: OnceLock<Result<Vec<Examined>, RemoteError>>,
     /// The system's own interfaces.
-    #[doc(hidden)]
     pub interfaces: Interfaces,
     listeners: Listeners,
     /// The Docker resources, if the nodes run in containers. Must be dropped last.
@@ -89,7 +88,6 @@ impl Shell {
     }
 
     /// Like [`Shell::run`], with these further variables.
-    #[doc(hidden)]
     pub fn run_with(
         &self,
         words: &[String],

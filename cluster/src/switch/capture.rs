@@ -5,10 +5,17 @@
 //! as a comment. A file that ends in the middle of a frame is read up to there.
 
 use std::fs::File;
-use std::io::{BufWriter, Write};
+use std::io::{BufWriter, Error, Write};
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use pcap_file::DataLink;
+use pcap_file::pcapng::PcapNgWriter;
+use pcap_file::pcapng::blocks::enhanced_packet::{EnhancedPacketBlock, EnhancedPacketOption};
+use pcap_file::pcapng::blocks::interface_description::{
+    InterfaceDescriptionBlock, InterfaceDescriptionOption, InterfaceTsResolution,
+};
+use pcap_file::pcapng::blocks::opt_common::CommonOption;
 use serde::{Deserialize, Serialize};
 
 use super::frame::OFFLOAD_HEADER_BYTES;
@@ -16,17 +23,6 @@ use crate::error::{CallContext, SystemCall};
 
 /// The size at which capturing stops.
 const CAPTURE_BYTES_MAX: u64 = 1 << 30;
-
-const SECTION_HEADER: u32 = 0x0a0d_0d0a;
-const INTERFACE_DESCRIPTION: u32 = 1;
-const ENHANCED_PACKET: u32 = 6;
-const BYTE_ORDER: u32 = 0x1a2b_3c4d;
-const LINK_TYPE_ETHERNET: u16 = 1;
-const OPTION_COMMENT: u16 = 1;
-const OPTION_INTERFACE_NAME: u16 = 2;
-const OPTION_RESOLUTION: u16 = 9;
-/// Times are in units of 10^-9 s.
-const NANOSECONDS: u8 = 9;
 
 /// The configuration of a packet capture.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -46,15 +42,20 @@ pub(super) enum Interface {
 }
 
 /// A capture being written.
-#[derive(Debug)]
 pub(super) struct Capture<W: Write = BufWriter<File>> {
-    file: W,
+    file: PcapNgWriter<W>,
     frame_bytes_max: u32,
     /// The wall-clock time at the switch's time 0.
     zero: Duration,
     written_bytes: u64,
     /// Whether writing failed, or the file has become too large.
     is_over: bool,
+}
+
+impl std::fmt::Debug for Capture {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "a capture of {} bytes", self.written_bytes)
+    }
 }
 
 impl Capture {
@@ -72,26 +73,22 @@ impl Capture {
 impl<W: Write> Capture<W> {
     fn begin(file: W, frame_bytes_max: u32, zero: Duration) -> std::io::Result<Self> {
         let mut capture = Self {
-            file,
+            file: PcapNgWriter::new(file).map_err(Error::other)?,
             frame_bytes_max,
             zero,
             written_bytes: 0,
             is_over: false,
         };
-        let mut header = BYTE_ORDER.to_ne_bytes().to_vec();
-        // Version 1.0, of unknown length.
-        header.extend([1_u16, 0].map(u16::to_ne_bytes).concat());
-        header.extend((-1_i64).to_ne_bytes());
-        capture.write_block(SECTION_HEADER, &header)?;
+        let nanoseconds = InterfaceTsResolution::from_u8(9).map_err(Error::other)?;
         for name in ["forwarded", "dropped"] {
-            let mut body = [LINK_TYPE_ETHERNET, 0].map(u16::to_ne_bytes).concat();
-            body.extend(frame_bytes_max.to_ne_bytes());
-            add_option(&mut body, OPTION_INTERFACE_NAME, name.as_bytes());
-            add_option(&mut body, OPTION_RESOLUTION, &[NANOSECONDS]);
-            add_option(&mut body, 0, &[]);
-            capture.write_block(INTERFACE_DESCRIPTION, &body)?;
+            let mut interface = InterfaceDescriptionBlock::new(DataLink::ETHERNET, frame_bytes_max);
+            interface.options = vec![
+                InterfaceDescriptionOption::IfName(name.into()),
+                InterfaceDescriptionOption::IfTsResol(nanoseconds),
+            ];
+            (capture.file.write_pcapng_block(interface)).map_err(Error::other)?;
         }
-        capture.file.flush()?;
+        capture.file.get_mut().flush()?;
         Ok(capture)
     }
 
@@ -103,53 +100,22 @@ impl<W: Write> Capture<W> {
         }
         let frame = frame.get(OFFLOAD_HEADER_BYTES..).unwrap_or_default();
         let kept = &frame[..frame.len().min(self.frame_bytes_max as usize)];
-        let time_ns = (self.zero + Duration::from_nanos(at_ns)).as_nanos() as u64;
-        let mut body = Vec::with_capacity(kept.len() + 64);
-        for number in [
-            interface as u32,
-            (time_ns >> 32) as u32,
-            time_ns as u32,
-            kept.len() as u32,
-            frame.len() as u32,
-        ] {
-            body.extend(number.to_ne_bytes());
-        }
-        body.extend_from_slice(kept);
-        pad(&mut body);
-        if !comment.is_empty() {
-            add_option(&mut body, OPTION_COMMENT, comment.as_bytes());
-            add_option(&mut body, 0, &[]);
-        }
-        self.is_over = self.write_block(ENHANCED_PACKET, &body).is_err()
-            || self.written_bytes > CAPTURE_BYTES_MAX;
+        let comment = (!comment.is_empty()).then(|| CommonOption::Comment(comment.into()));
+        let written = self.file.write_pcapng_block(EnhancedPacketBlock {
+            interface_id: interface as u32,
+            timestamp: self.zero + Duration::from_nanos(at_ns),
+            original_len: frame.len() as u32,
+            data: kept.into(),
+            options: Vec::from_iter(comment.map(EnhancedPacketOption::Common)),
+        });
+        self.written_bytes += written.as_ref().map_or(0, |bytes| *bytes as u64);
+        self.is_over = written.is_err() || self.written_bytes > CAPTURE_BYTES_MAX;
     }
 
     /// Flushes buffered frames to the file.
     pub fn flush(&mut self) {
-        self.is_over |= self.file.flush().is_err();
+        self.is_over |= self.file.get_mut().flush().is_err();
     }
-
-    fn write_block(&mut self, kind: u32, body: &[u8]) -> std::io::Result<()> {
-        let length = body.len() as u32 + 12;
-        self.file.write_all(&kind.to_ne_bytes())?;
-        self.file.write_all(&length.to_ne_bytes())?;
-        self.file.write_all(body)?;
-        self.file.write_all(&length.to_ne_bytes())?;
-        self.written_bytes += u64::from(length);
-        Ok(())
-    }
-}
-
-fn add_option(body: &mut Vec<u8>, code: u16, value: &[u8]) {
-    body.extend(code.to_ne_bytes());
-    body.extend((value.len() as u16).to_ne_bytes());
-    body.extend_from_slice(value);
-    pad(body);
-}
-
-/// Everything is aligned to 32 bits.
-fn pad(body: &mut Vec<u8>) {
-    body.resize(body.len().next_multiple_of(4), 0);
 }
 
 #[cfg(test)]
@@ -164,7 +130,7 @@ mod tests {
         frame.extend(1..=9);
         capture.add(Interface::Forwarded, 5, &frame, "");
         capture.add(Interface::Dropped, 6, &frame[..13], "cut n1 to n2");
-        let bytes = capture.file;
+        let bytes = capture.file.into_inner();
 
         let word = |at: usize| u32::from_ne_bytes(bytes[at..at + 4].try_into().unwrap());
         let mut blocks = Vec::new();
@@ -179,13 +145,8 @@ mod tests {
         let kinds: Vec<u32> = blocks.iter().map(|(kind, _, _)| *kind).collect();
         assert_eq!(
             kinds,
-            [
-                SECTION_HEADER,
-                INTERFACE_DESCRIPTION,
-                INTERFACE_DESCRIPTION,
-                ENHANCED_PACKET,
-                ENHANCED_PACKET
-            ]
+            [0x0a0d_0d0a, 1, 1, 6, 6],
+            "a section, two interfaces and two packets"
         );
         let (_, first, first_bytes) = blocks[3];
         let time = u64::from(word(first + 4)) << 32 | u64::from(word(first + 8));
@@ -203,24 +164,9 @@ mod tests {
 
     #[test]
     fn a_full_disk_ends_the_capture_and_nothing_else() {
-        struct Full;
-        impl Write for Full {
-            fn write(&mut self, _: &[u8]) -> std::io::Result<usize> {
-                Err(std::io::ErrorKind::StorageFull.into())
-            }
-
-            fn flush(&mut self) -> std::io::Result<()> {
-                Ok(())
-            }
-        }
-        assert!(Capture::begin(Full, 100, Duration::ZERO).is_err());
-        let mut capture = Capture {
-            file: Full,
-            frame_bytes_max: 100,
-            zero: Duration::ZERO,
-            written_bytes: 0,
-            is_over: false,
-        };
+        assert!(Capture::begin(&mut [0; 10][..], 100, Duration::ZERO).is_err());
+        let mut disk = [0; 150];
+        let mut capture = Capture::begin(&mut disk[..], 100, Duration::ZERO).unwrap();
         capture.add(Interface::Forwarded, 1, &[0; 100], "");
         assert!(capture.is_over);
         capture.add(Interface::Forwarded, 1, &[0; 100], "");

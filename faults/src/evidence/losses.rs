@@ -35,7 +35,6 @@ pub struct Losses {
     #[serde(serialize_with = "write_files", deserialize_with = "read_files")]
     pub stranded: Vec<(String, u64)>,
     /// Set if the failure kept some of the unsynced changes, in any order.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reordered: Option<Reordered>,
 }

@@ -28,7 +28,6 @@ pub struct Staging<'a> {
     /// Whether that also holds while other nodes reach a part of the majority.
     pub judges_partial_partitions: bool,
     /// Whether it holds while a minority's disks hang.
-    #[doc(hidden)]
     pub judges_hung_disks: bool,
     /// Whether faults may say which operations their targets get.
     pub steers_clients: bool,
@@ -47,19 +46,14 @@ pub struct Staging<'a> {
     /// The system's commands.
     pub commands: &'a [Offer],
     /// What else the system and its clients allow.
-    #[doc(hidden)]
     pub traits: Traits,
     /// The user's scenarios.
-    #[doc(hidden)]
     pub files: &'a [ScenarioFile],
     /// The kinds that walks add to those that they draw, the most wanted first.
-    #[doc(hidden)]
     pub extra_kinds: &'a [Kind],
     /// What the clients do, if that was chosen for the scenarios.
-    #[doc(hidden)]
     pub load: Option<Load>,
     /// The processor time of one node's start, if it was measured.
-    #[doc(hidden)]
     pub start_cost_ms: Option<u64>,
 }
 
@@ -105,21 +99,17 @@ pub struct Scene {
     /// The id of its first fault. The scene ends before the next scene's first fault.
     pub first_fault: u64,
     /// What a generated scenario consists of.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub combination: Option<Combination>,
     /// The first and the last id of the faults that the combination or the file names.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub named_faults: Option<(u64, u64)>,
     /// The index of the user's file.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub file: Option<usize>,
 }
 
 /// Like those of [`Scenario`], but a generated scenario has those of its activity.
-#[doc(hidden)]
 impl Scene {
     pub fn load(self) -> Load {
         self.combination

@@ -1,6 +1,6 @@
 //! The agenda picks a schedule's next step from the time and the observations so far.
 
-mod detours;
+mod deviations;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -83,7 +83,6 @@ pub enum Next {
 
 impl Next {
     /// Returns the index of the fault that the step acts on.
-    #[doc(hidden)]
     pub fn fault(self) -> Option<usize> {
         match self {
             Next::Inject(index) | Next::Heal(index) | Next::Beat(index) => Some(index),
@@ -158,13 +157,11 @@ impl Agenda {
     }
 
     /// Returns whether no fault is meant to be in force.
-    #[doc(hidden)]
     pub fn is_calm(&self) -> bool {
         self.open.is_empty()
     }
 
     /// Returns the faults that wait only for their time.
-    #[doc(hidden)]
     pub fn due(&self) -> impl Iterator<Item = &Planned> {
         self.due.iter().map(|(_, index, _)| &self.faults[*index])
     }
@@ -187,7 +184,6 @@ impl Agenda {
     }
 
     /// Returns the conditions that faults now wait for, each with the time at which its wait ends.
-    #[doc(hidden)]
     pub fn awaited(&self) -> impl Iterator<Item = (&Condition, Option<u64>)> {
         let to_begin =
             (self.waiting.iter()).map(|(index, waiting)| waiting.next(&self.faults[*index].after));

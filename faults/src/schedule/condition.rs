@@ -75,7 +75,6 @@ pub enum Condition {
 
 impl Condition {
     /// Returns each condition that meets this one, apart from its time limit.
-    #[doc(hidden)]
     pub fn alternatives(&self) -> impl Iterator<Item = &Condition> + Clone {
         let rests = std::iter::successors(Some(self.unlimited()), |rest| match rest {
             Condition::Either(_, others) => Some(others),
@@ -88,7 +87,6 @@ impl Condition {
     }
 
     /// Drops the alternatives that refer to this fault, if another is left.
-    #[doc(hidden)]
     pub fn drop_alternatives_on(&mut self, id: u64) {
         match self {
             Condition::Within(condition, _) => condition.drop_alternatives_on(id),
@@ -105,7 +103,6 @@ impl Condition {
     }
 
     /// Returns the condition without its time limit.
-    #[doc(hidden)]
     pub fn unlimited(&self) -> &Condition {
         match self {
             Condition::Within(condition, _) => condition,

@@ -28,7 +28,6 @@ pub struct Draw<'a> {
     /// The timing and overlap of faults.
     pub rhythm: Rhythm,
     /// Whether a removed node returns without its data, so that `member-change` ends like `replace`.
-    #[doc(hidden)]
     pub rejoins_empty: bool,
 }
 

@@ -13,13 +13,11 @@ impl Kind {
     }
 
     /// Returns whether it can be in force before its targets have a process.
-    #[doc(hidden)]
     pub fn can_precede_start(self) -> bool {
         self.family() == Family::Network || self.needs_disk() && self.fires()
     }
 }
 
-#[doc(hidden)]
 impl Schedule {
     /// Returns whether any fault hits the first start.
     pub fn disturbs_first_start(&self) -> bool {

@@ -151,7 +151,6 @@ pub enum NetworkAbility {
 }
 
 /// Cuts that count packets.
-#[doc(hidden)]
 pub trait CountedCuts {
     /// Limits the cut that this fault is about to install to packets with payload, and lets each link
     /// deliver so many of them first. A delayed packet counts when it is delivered.
@@ -177,7 +176,6 @@ pub trait Network {
         self.can(NetworkAbility::TreatPackets)
     }
 
-    #[doc(hidden)]
     fn counted_cuts(&self) -> Result<&dyn CountedCuts, Unavailable> {
         Err(Unavailable {
             cause: "only the sandbox's switch counts packets".into(),

@@ -84,7 +84,6 @@ pub struct Entry {
     /// Whether it had an envelope.
     pub is_logged: bool,
     /// How many of the first fields lay around the message or the map that held the others.
-    #[doc(hidden)]
     pub outer: usize,
     /// What looks like a time, and is not the logger's or the program's.
     pub(crate) unread_times: Vec<Stamp>,
@@ -212,7 +211,6 @@ impl Entry {
     }
 
     /// If its time lacks the date or the offset, returns what the line says in place of each.
-    #[doc(hidden)]
     pub fn local_origin(&self) -> Option<[Option<String>; 2]> {
         let form = Moment::parse(self.time()?.value.text()?)?.form;
         let label =
@@ -223,7 +221,6 @@ impl Entry {
     }
 
     /// Returns its time in nanoseconds since midnight, if that has no date.
-    #[doc(hidden)]
     pub fn time_of_day_ns(&self) -> Option<u64> {
         let moment = Moment::parse(self.time()?.value.text()?).filter(|it| !it.form.has_date);
         moment?.ns.try_into().ok()

@@ -2,12 +2,13 @@
 
 use std::ops::Range;
 
+use jiff::civil::Date;
+use jiff::tz::Offset;
+
 use crate::scanner::Scanner;
 
 pub(crate) const MINUTE_NS: i128 = 60_000_000_000;
 pub(crate) const HOUR_NS: i128 = 60 * MINUTE_NS;
-/// Since March of the year 0.
-const DAYS_BEFORE_1970: i64 = 719_468;
 
 const CALENDAR: &str =
     "jan feb mar apr may jun jul aug sep oct nov dec mon tue wed thu fri sat sun";
@@ -115,18 +116,8 @@ fn day_s(scanner: &mut Scanner<'_>) -> Option<i64> {
     let (year, _) = part(4..5, b"-/.").filter(|(year, _)| *year >= 1970)?;
     let (month, _) = part(2..3, b"-/.")?;
     let (day, _) = part(2..3, b"Tt ")?;
-    // In a year that begins with March, the leap day is the last.
-    let days_before = |month: i64| {
-        let (year, month) = (year - i64::from(month < 3), (month + 9) % 12);
-        365 * year + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 - DAYS_BEFORE_1970
-    };
-    let length = if month == 12 {
-        31
-    } else {
-        days_before(month + 1) - days_before(month)
-    };
-    let is_real = (1..=12).contains(&month) && (1..=length).contains(&day);
-    is_real.then(|| 86_400 * (days_before(month) + day - 1))
+    let date = Date::new(year as i16, month as i8, day as i8).ok()?;
+    Some(Offset::UTC.to_timestamp(date.into()).ok()?.as_second())
 }
 
 fn fraction_ns(scanner: &mut Scanner<'_>) -> Option<i64> {

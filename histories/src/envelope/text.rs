@@ -25,7 +25,6 @@ pub enum Damage {
 
 impl Damage {
     /// What to tell the user of [`Damage::Withheld`].
-    #[doc(hidden)]
     pub const WITHHELD: &str = "journald has left out the text of this line, or dropped other lines (hint: journalctl --all prints long lines, and LogRateLimitIntervalSec=0 in the unit keeps all)";
 }
 

@@ -43,11 +43,9 @@ use super::{BYTE_ORDER_MARK, Format, Opened, polysi, wrapping};
 use crate::history::History;
 use crate::scanner::SyntaxError;
 use crate::value::Value;
-#[doc(hidden)]
 pub use guesses::Guess;
 pub use mapping::Mapping;
 pub(crate) use outcomes::hints_at_failure;
-#[doc(hidden)]
 pub use screening::{PREAMBLE_BYTES_MAX, is_binary};
 use table::{Row, Table};
 
@@ -89,10 +87,8 @@ pub struct Origin {
     /// The initial value that its metadata gives.
     pub initial: Option<Value>,
     /// What had to be guessed, each with the indexes of the invocations that it is about.
-    #[doc(hidden)]
     pub guesses: guesses::Guessed,
     /// The outputs that [`Guess::Timeout`] is about, by the indexes of their invocations.
-    #[doc(hidden)]
     pub withheld_outputs: HashMap<u64, Value>,
     /// Whether its events have another order than in the files.
     is_reordered: bool,
@@ -270,7 +266,6 @@ pub fn open(
 /// # Errors
 ///
 /// As [`open`].
-#[doc(hidden)]
 pub fn open_as(
     path: &Path,
     format: Option<Format>,

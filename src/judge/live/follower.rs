@@ -15,7 +15,7 @@ use checkers::{Cancel, Limits};
 use histories::Tail;
 use parking_lot::Mutex;
 
-use super::inside::Inside;
+use super::inside::SelfReports;
 use super::outages::Outages;
 use super::transactions::Transactions;
 use super::{Findings, PAUSE_PER_CHECK, POLL_INTERVAL};
@@ -72,7 +72,7 @@ pub(super) struct Follower {
     program: Option<Result<LiveProgram>>,
     /// None where the workload has no transactions.
     transactions: Option<Transactions>,
-    inside: Inside,
+    inside: SelfReports,
     /// The earliest time of the next check.
     next_check: Instant,
     /// Dropped when it exceeds the memory limit, which leaves positions to the final check.
@@ -111,7 +111,7 @@ impl Follower {
             model: model.ok(),
             program,
             transactions,
-            inside: Inside::default(),
+            inside: SelfReports::default(),
             next_check: Instant::now(),
             positions: Some(positions),
             outages: Some(Outages::new(plan.run_info())),

@@ -20,7 +20,7 @@ const REVIEW_GAP_NS: u64 = 1_000_000_000;
 
 /// The first failed assertion, failed test or broken rule that no fault excuses.
 #[derive(Default)]
-pub(super) struct Inside {
+pub(super) struct SelfReports {
     /// The events of faults and exits.
     incidents: History,
     /// The assertions that failed under a fault, until it is known whether their process has exited.
@@ -32,7 +32,7 @@ pub(super) struct Inside {
     pub violation: Option<(&'static str, String)>,
 }
 
-impl Inside {
+impl SelfReports {
     pub fn push(&mut self, event: &Event) {
         if self.violation.is_some() {
             return;
@@ -128,7 +128,7 @@ mod tests {
                 + &String::from_iter(steps)
                 + "assertions {:stated [] :unread [] :ignored 0}";
             assert_eq!(verdict(assertions::NAME, &steps), Some(expected), "{words}");
-            let mut live = Inside::default();
+            let mut live = SelfReports::default();
             for event in Story::foreign().tell(&steps).events.iter() {
                 live.push(&event);
             }

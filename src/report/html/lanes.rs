@@ -89,7 +89,7 @@ pub(super) fn core_axis(core: &[CoreOperation], plot: Range<f64>) -> TimeAxis {
         .iter()
         .filter_map(|one| Some(one.operation.invoked.time_ns..end_ns(one)?));
     let spans: Vec<Range<u64>> = bounded.collect();
-    // Room for the longest time printed beside a bar.
+    // Admission for the longest time printed beside a bar.
     let longest = moments
         .iter()
         .map(|ns| in_ms(*ns, 3).len())

@@ -41,7 +41,7 @@ use crate::run::clock::Clock;
 use crate::run::drivers::quiet::Quiet;
 use crate::run::monitors::disks;
 use crate::run::monitors::exits::Exits;
-use crate::run::monitors::logs::Keeper;
+use crate::run::monitors::logs::LogWatcher;
 use crate::run::monitors::replicas::Probes;
 use crate::run::pace::Pace;
 use crate::run::phase::{Phase, Signal};
@@ -109,7 +109,7 @@ fn start_run_and_stop(
     let plan = rest.as_ref().unwrap_or(plan);
     let only_prepares = boot.is_some() || plan.schedule.disturbs_first_start();
     let (starter, exits) = (backends::of(plan), &Exits::default());
-    let logs = Keeper::start(plan, folder, starter.has_definition, exits.excuses.clone())?;
+    let logs = LogWatcher::start(plan, folder, starter.has_definition, exits.excuses.clone())?;
     tracing::info!(backend = starter.name, ?mode, "starting the nodes");
     let Started {
         backend,

@@ -7,10 +7,10 @@ mod crashes;
 mod errors;
 mod events;
 mod excuses;
-mod keeper;
 mod log;
 mod search;
 mod traces;
+mod watcher;
 
 use std::fs::File;
 use std::io::{Read, Seek, SeekFrom};
@@ -21,7 +21,7 @@ use crate::store::RunFolder;
 pub use assertions::failures_in;
 pub use crashes::is_tolerated;
 pub use excuses::Excuses;
-pub use keeper::Keeper;
+pub use watcher::LogWatcher;
 
 /// How many characters of a line are reported.
 const LINE_CHARS_MAX: usize = 300;

@@ -21,7 +21,7 @@ use faults::{Profile, Timing};
 use super::bags::ShuffleBags;
 use super::scheduler::{Strategy, StrideScheduler};
 use super::untried::THIN_PERCENT;
-use super::{Detour, Doubt, Untried, measure, settings};
+use super::{Doubt, Omission, Untried, measure, settings};
 use crate::plan::format::Plan;
 use crate::plan::options::PlanArgs;
 use crate::plan::scenarios::{NOMINAL_ELECTION_MS, NoScenarios};
@@ -68,14 +68,14 @@ pub struct PlanGenerator {
     /// The only kind of fault of each simple run that is still to come.
     simple_kinds: VecDeque<Option<Kind>>,
     /// The ways around the cell's frequent problems, each with the percentage of runs that take it.
-    pub(super) detours: Vec<(Detour, u64)>,
+    pub(super) omissions: Vec<(Omission, u64)>,
 }
 
 /// A run's plan, and how it differs from the usual search.
 #[derive(Debug, Default)]
 pub(crate) struct Drawn {
     pub plan: Plan,
-    pub detours: BTreeSet<Detour>,
+    pub omissions: BTreeSet<Omission>,
     pub purpose: Purpose,
 }
 
@@ -212,7 +212,7 @@ impl PlanGenerator {
             start_cost_ms: None,
             remarks,
             simple_kinds: VecDeque::new(),
-            detours: Vec::new(),
+            omissions: Vec::new(),
         })
     }
 
@@ -255,7 +255,7 @@ impl PlanGenerator {
                 .map(Scenario::name),
         )
         .join(", ");
-        (!names.is_empty()).then(|| match self.coverage.efforts.has_given_up(state) {
+        (!names.is_empty()).then(|| match self.coverage.budgets.has_given_up(state) {
             true => format!(
                 "given up: {names}; no run reached {state}, even with waits {PATIENCE_MAX} times as long"
             ),
@@ -271,7 +271,7 @@ impl PlanGenerator {
         let given_up = State::ALL
             .iter()
             .copied()
-            .filter(|state| self.coverage.efforts.has_given_up(*state));
+            .filter(|state| self.coverage.budgets.has_given_up(*state));
         let is_wanted = self.base.has_snapshots() || !self.named().is_empty();
         given_up
             .chain((!is_wanted).then_some(State::SnapshotInstalled))
@@ -319,22 +319,24 @@ impl PlanGenerator {
             }
         }
         let dealt = self
-            .detours
+            .omissions
             .iter()
             .filter(|(_, percent)| self.bags.stream.chance(*percent, 100));
-        let mut detours = BTreeSet::from_iter(dealt.map(|(detour, _)| detour.clone()));
+        let mut omissions = BTreeSet::from_iter(dealt.map(|(omission, _)| omission.clone()));
         let (mut plan, purpose) = match self.next_simple_plan(seed, left_ms)? {
             Some(plan) => (plan, Purpose::Simple),
-            None => self.search_plan(seed, left_ms, &detours)?,
+            None => self.search_plan(seed, left_ms, &omissions)?,
         };
-        detours.retain(|detour| {
+        omissions.retain(|omission| {
             let mut kinds = plan.faults.kinds.keys();
-            !matches!(detour, Detour::Faults(stage) if kinds.any(|kind| stage.comes_with(*kind)))
+            !matches!(omission, Omission::Faults(stage) if kinds.any(|kind| stage.comes_with(*kind)))
         });
-        detours.iter().for_each(|detour| detour.relax(&mut plan));
+        omissions
+            .iter()
+            .for_each(|omission| omission.relax(&mut plan));
         Ok(Drawn {
             plan,
-            detours,
+            omissions,
             purpose,
         })
     }
@@ -343,18 +345,18 @@ impl PlanGenerator {
         &mut self,
         seed: u64,
         left_ms: u64,
-        detours: &BTreeSet<Detour>,
+        omissions: &BTreeSet<Omission>,
     ) -> Result<(Plan, Purpose), PlanError> {
         let mut plan = Plan {
             seed,
             ..self.base.clone()
         };
         self.vary_size(&mut plan);
-        self.avoid_kinds(&mut plan, detours);
+        self.avoid_kinds(&mut plan, omissions);
         let mut ranked = self.rank(&plan, left_ms);
         let strategy = ranked[0];
         let unasked = match strategy {
-            Strategy::Scenario(Scenario::Walk) => self.vary_walk(&mut plan, left_ms, detours),
+            Strategy::Scenario(Scenario::Walk) => self.vary_walk(&mut plan, left_ms, omissions),
             _ => None,
         };
         if strategy == Strategy::Images {

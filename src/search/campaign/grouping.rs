@@ -10,7 +10,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use super::problem::{Inherited, Problem, Status};
-use super::{Detour, Doubt, Summary};
+use super::{Doubt, Omission, Summary};
 use crate::search::explain::{Explanation, Need};
 use crate::search::rate::Rate;
 use crate::search::retest::Retest;
@@ -202,8 +202,10 @@ fn admits(problem: &Problem, run: &RunSummary, found: &Fingerprint, summary: &Su
 }
 
 fn lacks_check(run: &RunSummary, failure: &Fingerprint) -> bool {
-    let mut detours = run.detours.iter();
-    detours.any(|detour| matches!(detour, Detour::Check(entry) if entry.may_name(&failure.symptom)))
+    let mut omissions = run.omissions.iter();
+    omissions.any(
+        |omission| matches!(omission, Omission::Check(entry) if entry.may_name(&failure.symptom)),
+    )
 }
 
 /// A broken invariant comes with all sorts of symptoms. If runs with and without it could share a

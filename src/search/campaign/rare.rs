@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::plan::format::Plan;
-use crate::search::inside::Inside;
+use crate::search::instrumentation::Instrumentation;
 
 /// An assertion is rare while it has had at most one run in this many.
 const RARE_ONE_IN: u64 = 4;
@@ -18,7 +18,7 @@ pub(super) struct Rare {
 }
 
 impl Rare {
-    pub fn learn(&mut self, inside: &Inside, plan: &Arc<Plan>) {
+    pub fn learn(&mut self, inside: &Instrumentation, plan: &Arc<Plan>) {
         self.runs += 1;
         for (message, _) in inside.assertions.iter().filter(|it| *it.1 > 0) {
             let turns = self.turns.get(message).map_or(0, |it| it.0);
@@ -53,7 +53,7 @@ mod tests {
         let mut rare = Rare::default();
         for seed in 0..12 {
             let reached = [("usual", true), ("rare", seed == 5), ("never", false)];
-            let mut inside = Inside::default();
+            let mut inside = Instrumentation::default();
             inside
                 .assertions
                 .extend(reached.map(|(name, is)| (name.to_owned(), u64::from(is))));

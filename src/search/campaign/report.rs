@@ -11,7 +11,7 @@ use checkers::Verdict;
 use super::crash_points::CrashPoints;
 use super::mistakes::Mistakes;
 use super::reservations::Reservation;
-use super::{Detour, standing};
+use super::{Omission, standing};
 use crate::plan::images::Booted;
 use crate::report::diagnosis;
 use crate::report::markdown::{escaped, fenced};
@@ -272,7 +272,7 @@ pub(super) fn experiments(summary: &Summary) -> Vec<String> {
             summary.explain_percent
         )
     }));
-    lines.extend(Detour::line(summary));
+    lines.extend(Omission::line(summary));
     let listed = summary
         .groups
         .iter()

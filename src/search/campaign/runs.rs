@@ -17,7 +17,7 @@ use checkers::Verdict;
 use super::budget::{Overheads, one_run_needs, still_fits};
 use super::generator::Purpose;
 use super::sequence::Sequence;
-use super::{CampaignError, Cell, Detour, Doubt, Summary, Untried};
+use super::{CampaignError, Cell, Doubt, Omission, Summary, Untried};
 use crate::interrupt::Interrupt;
 use crate::notice::Notice;
 use crate::plan::format::Plan;
@@ -78,7 +78,7 @@ pub(crate) struct Campaign {
     replays: VecDeque<Job>,
     /// The time of the replays, with the planned length of those under way.
     replayed_ms: u64,
-    /// How many runs there were when the detours were last chosen.
+    /// How many runs there were when the omissions were last chosen.
     reviewed_runs: usize,
     /// Whether a run that was due was left out or stopped for lack of time.
     is_late: bool,
@@ -98,7 +98,7 @@ pub(crate) struct Job {
     number: u64,
     cell: usize,
     purpose: Purpose,
-    detours: BTreeSet<Detour>,
+    omissions: BTreeSet<Omission>,
 }
 
 impl Job {
@@ -329,7 +329,7 @@ impl Campaign {
     }
 
     fn next_run(&mut self, left_ms: u64) -> Option<Job> {
-        self.review_detours();
+        self.review_omissions();
         loop {
             let turn = self.sequence.next(&mut self.cells, left_ms)?;
             if self.summary.shard.is_none_or(|it| it.owns(turn.number))
@@ -347,7 +347,7 @@ impl Campaign {
                     cell: turn.cell,
                     plan: drawn.plan.into(),
                     purpose: drawn.purpose,
-                    detours: drawn.detours,
+                    omissions: drawn.omissions,
                 });
             }
         }
@@ -355,7 +355,7 @@ impl Campaign {
 
     /// Finds the ways around frequent problems. That reads all runs, so a long campaign does it only
     /// when they have grown by a hundredth.
-    fn review_detours(&mut self) {
+    fn review_omissions(&mut self) {
         let runs = self.summary.runs.len();
         if runs < self.reviewed_runs + self.reviewed_runs / 100 {
             return;
@@ -363,8 +363,10 @@ impl Campaign {
         self.reviewed_runs = runs;
         for cell in &mut self.cells {
             if let Some(generator) = &mut cell.generator {
-                let due = Detour::due(&self.summary, &cell.summary.name);
-                generator.detours = due.map(|(_, detour, percent)| (detour, percent)).collect();
+                let due = Omission::due(&self.summary, &cell.summary.name);
+                generator.omissions = due
+                    .map(|(_, omission, percent)| (omission, percent))
+                    .collect();
             }
         }
     }
@@ -416,7 +418,7 @@ impl Campaign {
         }
         let run = &mut finished.summary;
         (run.number, run.cell) = (job.number, cell.summary.name.clone());
-        (run.load_percent, run.detours) = (finished.load_percent, job.detours.clone());
+        (run.load_percent, run.omissions) = (finished.load_percent, job.omissions.clone());
         if self.summary.has_valid_run(&run.cell) {
             run.excuse_overlap();
         }

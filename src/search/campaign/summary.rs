@@ -16,7 +16,7 @@ use super::{Doubt, Failure, Reach, Shard, Untried, grouping};
 use crate::exit::Exit;
 use crate::migrate;
 use crate::plan::accepted::Accepted;
-use crate::search::inside::Inside;
+use crate::search::instrumentation::Instrumentation;
 use crate::search::run_summary::RunSummary;
 
 pub(crate) const SUMMARY_FILE: &str = "campaign.json";
@@ -101,7 +101,7 @@ pub struct Summary {
     pub states: BTreeMap<String, BTreeMap<State, Reach>>,
     /// The assertions and failpoints that the runs reached or not, by cell.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub inside: BTreeMap<String, Inside>,
+    pub inside: BTreeMap<String, Instrumentation>,
     /// When each abstract cluster state was first seen, by cell.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) cluster_states: BTreeMap<String, ClusterStates>,
@@ -243,7 +243,7 @@ impl Summary {
         self.conclude();
     }
 
-    pub(crate) fn count_inside(&mut self, cell: &str, inside: &Inside) {
+    pub(crate) fn count_inside(&mut self, cell: &str, inside: &Instrumentation) {
         if !inside.is_empty() {
             self.inside.entry(cell.to_owned()).or_default().add(inside);
         }

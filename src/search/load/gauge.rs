@@ -15,7 +15,7 @@ use procfs::process::{Process, Stat};
 use procfs::{Current, CurrentSI, KernelStats, Meminfo};
 
 use super::Measured;
-use super::room::{Reading, Usage};
+use super::admission::{Reading, Usage};
 use crate::notes::stall::{self, Stall};
 use crate::units::ms;
 

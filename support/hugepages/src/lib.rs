@@ -8,7 +8,6 @@
 //! not request them.
 
 // A part of Whitewater, not of its documented interface.
-#![doc(hidden)]
 
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::sync::OnceLock;

@@ -6,7 +6,6 @@
 //! change their output between versions. Golden vectors in the tests pin the output.
 
 // A part of Whitewater, not of its documented interface.
-#![doc(hidden)]
 
 use rand::rngs::ChaCha8Rng;
 use rand::{Rng, SeedableRng};
@@ -80,7 +79,6 @@ impl Stream {
 
     /// Draws without replacement. `left` has the indexes of the cards that are left, and is refilled
     /// when it is empty.
-    #[doc(hidden)]
     pub fn deal<T: Clone>(&mut self, left: &mut Vec<usize>, cards: &[T]) -> Option<T> {
         if left.is_empty() {
             left.extend(0..cards.len());

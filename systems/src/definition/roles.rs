@@ -151,7 +151,6 @@ impl Test {
     ///
     /// # Errors
     /// Fails on an unknown placeholder.
-    #[doc(hidden)]
     pub fn filled(&self, scope: &Scope) -> basics::Result<Self> {
         Ok(Test {
             equals: self
@@ -166,7 +165,6 @@ impl Test {
     }
 
     /// Returns whether a response meets the condition.
-    #[doc(hidden)]
     pub fn passes(&self, answer: &str) -> bool {
         self.holds(&Answer::new(answer))
     }

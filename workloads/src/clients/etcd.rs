@@ -28,7 +28,7 @@
 
 mod answer;
 mod gateway;
-mod keeper;
+mod keep_alive;
 mod request;
 #[cfg(test)]
 mod tests;
@@ -54,7 +54,7 @@ use crate::clients::{Data, Effect, Login, Node};
 use crate::kinds::WorkloadKind;
 use crate::operation::{Completion, Invocation};
 use gateway::Gateway;
-use keeper::LeaseRenewer;
+use keep_alive::LeaseRenewer;
 use request::Condition;
 use watch::Watches;
 

@@ -50,7 +50,6 @@ use crate::clients::{Complaints, Node, log_position, transaction};
 use crate::kinds::{self, WorkloadKind};
 use crate::operation::{Completion, Invocation, Outcome};
 use answer::{Ability, Answer, Kind};
-#[doc(hidden)]
 pub use probes::Probers;
 use running::{RequestError, Running};
 

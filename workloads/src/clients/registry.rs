@@ -98,7 +98,6 @@ fn names(registered: &[(&'static str, Reader)]) -> Vec<&'static str> {
 
 impl ClientOptions {
     /// Returns whether this program has a client of its own under this name.
-    #[doc(hidden)]
     pub fn is_registered(name: &str) -> bool {
         REGISTERED.read().iter().any(|(own, _)| *own == name)
     }

@@ -11,7 +11,6 @@ use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
-#[doc(hidden)]
 pub use authority::{Authority, Identity};
 use basics::{Context, Error, Result};
 pub use link::Link;
@@ -29,7 +28,6 @@ use unverified::Unverified;
 /// What a client trusts and shows. Certificates and keys are in PEM.
 #[derive(Clone, Default)]
 #[non_exhaustive]
-#[doc(hidden)]
 pub struct Trust {
     /// The certificates of the authorities. With `None`, any server is accepted.
     pub authority: Option<String>,
@@ -61,7 +59,6 @@ impl Connector {
     ///
     /// # Errors
     /// Fails on an invalid certificate, key or name.
-    #[doc(hidden)]
     pub fn new(trust: Trust) -> Result<Self> {
         // MySQL's driver uses the provider of the process, and a build may have two.
         let _ = provider().install_default();

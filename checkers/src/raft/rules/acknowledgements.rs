@@ -1,6 +1,6 @@
 //! What a follower may acknowledge (Raft §5.3 and figure 2).
 
-use super::{Proviso, Step, Suspicion};
+use super::{Precondition, Step, Suspicion};
 use crate::raft::event::{Action, Message, MessageType, Write};
 use crate::raft::node::Heard;
 use crate::raft::rule::Rule;
@@ -81,7 +81,7 @@ impl Step<'_> {
             _ if self.node.traced.has(ReceiveSnapshot) => suspicion,
             _ => suspicion
                 .also_needing(Traced::Write)
-                .provided(Proviso::ShowsSnapshots),
+                .provided(Precondition::ShowsSnapshots),
         })
     }
 

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Proviso, Step, Suspicion};
+use super::{Precondition, Step, Suspicion};
 use crate::raft::event::{Action, ContentHash, Entry, EntryId, Evidence, Id};
 use crate::raft::ledger::{Comparison, Content, Ledger, Record, differ};
 use crate::raft::rule::Rule;
@@ -253,7 +253,7 @@ impl Step<'_> {
             ),
         };
         let suspicion = Suspicion::of(rule, deed).needing(&[]).citing(&other);
-        self.suspect(Some(suspicion.provided(Proviso::StaysDisputed(entry))));
+        self.suspect(Some(suspicion.provided(Precondition::StaysDisputed(entry))));
     }
 }
 

@@ -1,6 +1,6 @@
 //! Terms, votes and elections (Raft §5.1, §5.2 and §5.4.1).
 
-use super::{Proviso, RECENT_TERMS_MAX, Step, Suspicion};
+use super::{Precondition, RECENT_TERMS_MAX, Step, Suspicion};
 use crate::raft::event::{EntryId, Id, Message, Role, Write};
 use crate::raft::log::TERMS_MAX;
 use crate::raft::node::{Leadership, Mark, Request, of_term};
@@ -290,7 +290,7 @@ impl Step<'_> {
                             .iter()
                             .map(|(.., evidence)| &evidence[0]),
                     )
-                    .provided(Proviso::AreNodes([other.clone(), candidate.clone()])),
+                    .provided(Precondition::AreNodes([other.clone(), candidate.clone()])),
             );
         }
         let deed = match self.is_self(candidate) {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Proviso, Step, Suspicion};
+use super::{Precondition, Step, Suspicion};
 use crate::raft::Changes;
 use crate::raft::disk::Change;
 use crate::raft::event::{Action, Entry, Evidence, Id, Write};
@@ -73,7 +73,7 @@ impl Step<'_> {
         let told = self.members().map(|(_, told)| told);
         suspicion
             .citing(told.filter(|told| !matches!(told.action, Action::Boot { .. })))
-            .provided(Proviso::AreListed(
+            .provided(Precondition::AreListed(
                 counted.chain([&self.event.node]).cloned().collect(),
             ))
     }

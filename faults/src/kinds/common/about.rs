@@ -130,7 +130,6 @@ pub(crate) enum Data {
     Corrupted,
 }
 
-#[doc(hidden)]
 impl Kind {
     /// Checks that the cluster supports this kind of fault.
     ///

@@ -17,13 +17,11 @@ const MARK: char = '\u{fdd0}';
 
 impl Origin {
     /// Returns whether [`Origin::literal`] has anything to say.
-    #[doc(hidden)]
     pub fn has_literals(&self) -> bool {
         !self.literals.is_empty()
     }
 
     /// Returns an event's value in JSON, if it has numbers that `value` keeps as text.
-    #[doc(hidden)]
     pub fn literal(&self, index: u64, value: &Value) -> Option<&str> {
         let literal = self.literals.get(&index)?;
         // Options can rewrite the values after they were read.

@@ -11,7 +11,7 @@ use crate::plan::format::Plan;
 use crate::run::backends::Backend;
 use crate::run::clients::tally::Tally;
 use crate::run::monitors::leader::{Change, LeaderMonitor};
-use crate::run::monitors::logs::{Excuses, Keeper};
+use crate::run::monitors::logs::{Excuses, LogWatcher};
 use crate::run::monitors::starts::Starts;
 use crate::run::pace::Pace;
 use crate::run::phase::Signal;
@@ -24,7 +24,7 @@ pub(super) struct Cluster<'a> {
     pub groups: &'a [Group<'a>],
     /// The nodes that the clients talk to. Empty without a definition.
     pub nodes: Arc<[Node]>,
-    pub logs: &'a Keeper,
+    pub logs: &'a LogWatcher,
     /// The log ranges in which a fault explains failures.
     pub excuses: &'a Excuses,
     pub starts: &'a Starts,

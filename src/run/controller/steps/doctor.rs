@@ -24,7 +24,7 @@ use crate::plan::lacks::checks::OffCheck;
 use crate::run::backends::Backend;
 use crate::run::clients::load::Load;
 use crate::run::clients::tally::Tally;
-use crate::run::monitors::logs::Keeper;
+use crate::run::monitors::logs::LogWatcher;
 use crate::run::phase::Signal;
 use crate::store::RunFolder;
 use crate::store::examination::Finding;
@@ -55,7 +55,7 @@ pub(super) fn examine(
     backend: &dyn Backend,
     groups: &[Group<'_>],
     load: &Load,
-    logs: &Keeper,
+    logs: &LogWatcher,
 ) -> Result<Vec<Finding>> {
     let main = groups.iter().find(|group| group.system.is_main);
     let served = groups

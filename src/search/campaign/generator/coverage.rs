@@ -12,9 +12,9 @@ use seeds::Stream;
 use crate::plan::format::Plan;
 use crate::search::attempts::{Attempts, least_tried, tries_of};
 use crate::search::campaign::crash_points::CrashPoints;
-use crate::search::campaign::efforts::Efforts;
 use crate::search::campaign::rare::Rare;
-use crate::search::inside::Inside;
+use crate::search::campaign::state_budgets::StateBudgets;
+use crate::search::instrumentation::Instrumentation;
 use crate::search::run_summary::RunSummary;
 
 /// After so many runs, a kind of fault that has had no effect is left to chance.
@@ -32,10 +32,10 @@ pub(in crate::search::campaign) struct Coverage {
     /// both have taken effect count once more, as a hit.
     kinds: Attempts<Kind>,
     pairs: Attempts<[Kind; 2]>,
-    pub(super) efforts: Efforts,
+    pub(super) budgets: StateBudgets,
     pub(super) crash_points: CrashPoints,
     /// The assertions and failpoints of all runs so far.
-    pub inside: Inside,
+    pub inside: Instrumentation,
     pub(super) rare: Rare,
     /// Whether a run has been invalid.
     pub(super) has_failed: bool,
@@ -79,11 +79,11 @@ impl Coverage {
                 .unwrap_or(1)
         };
         for state in run.states.keys() {
-            self.efforts.reach(*state, patience(*state));
+            self.budgets.reach(*state, patience(*state));
         }
         for first in run.played.iter().map(|played| played.scene.first_state()) {
             if run.is_valid() && !run.unshown.contains_key(&first) {
-                self.efforts.miss(first, patience(first));
+                self.budgets.miss(first, patience(first));
             }
         }
     }

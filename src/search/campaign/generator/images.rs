@@ -79,7 +79,7 @@ impl PlanGenerator {
             || self.may_draw_images()
                 && self.have_images_waited()
                 && !self.images.has_obstacle
-                // A detour may have removed it.
+                // An omission may have removed it.
                 && plan.faults.kinds.contains_key(&Kind::CrashPoint)
                 && plan.why_no_images().is_none()
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use faults::kinds::Kind;
 use faults::scenario::Scenario;
 
-use super::{Detour, PlanGenerator, Strategy};
+use super::{Omission, PlanGenerator, Strategy};
 use crate::plan::format::Plan;
 
 /// The maximum number of optional fault kinds in a run with timed faults.
@@ -26,13 +26,13 @@ impl PlanGenerator {
         }
     }
 
-    /// Removes the kinds that detours go without, as long as some remain. Named scenarios need theirs.
-    pub(super) fn avoid_kinds(&self, plan: &mut Plan, detours: &BTreeSet<Detour>) {
-        for detour in detours
+    /// Removes the kinds that omissions go without, as long as some remain. Named scenarios need theirs.
+    pub(super) fn avoid_kinds(&self, plan: &mut Plan, omissions: &BTreeSet<Omission>) {
+        for omission in omissions
             .iter()
             .filter(|_| self.named().is_empty() && self.files.is_empty())
         {
-            if let Detour::Faults(stage) = detour {
+            if let Omission::Faults(stage) = omission {
                 let (optional, mut rest) = (self.optional_kinds(plan), plan.faults.kinds.clone());
                 rest.retain(|kind, _| !(stage.comes_with(*kind) && optional.contains(kind)));
                 // Lasting damage is fair only within a scenario, which needs other faults.

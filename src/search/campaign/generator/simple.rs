@@ -104,7 +104,7 @@ mod tests {
     use checkers::Verdict;
 
     use super::*;
-    use crate::search::campaign::Detour;
+    use crate::search::campaign::Omission;
     use crate::search::campaign::generator::Purpose;
     use crate::search::campaign::generator::tests::{generator, kinds};
     use crate::search::run_summary::RunSummary;
@@ -161,12 +161,12 @@ mod tests {
     }
 
     #[test]
-    fn a_run_lacks_what_its_detours_go_without() {
+    fn a_run_lacks_what_its_omissions_go_without() {
         for stage in [Stage::Partitions, Stage::Restarts, Stage::PowerLoss] {
             let mut generator = generator("").unwrap();
-            generator.detours = vec![
-                (Detour::Faults(stage), 100),
-                (Detour::Operation("cas".into()), 100),
+            generator.omissions = vec![
+                (Omission::Faults(stage), 100),
+                (Omission::Operation("cas".into()), 100),
             ];
             for seed in 0..20 {
                 let drawn = generator.next(seed, u64::MAX).unwrap();
@@ -176,7 +176,7 @@ mod tests {
                         .any(|kind| stage.comes_with(*kind)),
                     "{stage}"
                 );
-                assert!(drawn.detours.len() == 2 && drawn.plan.workload.left_out.contains("cas"));
+                assert!(drawn.omissions.len() == 2 && drawn.plan.workload.left_out.contains("cas"));
             }
         }
     }

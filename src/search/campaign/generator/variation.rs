@@ -84,7 +84,7 @@ impl PlanGenerator {
                 timing.lag_writes(
                     plan.trailing_writes()
                         .filter(|_| !plan.can_drop_trailing_writes()),
-                    self.coverage.efforts.patience(State::SnapshotInstalled),
+                    self.coverage.budgets.patience(State::SnapshotInstalled),
                 )
             }),
         };
@@ -129,7 +129,7 @@ impl PlanGenerator {
                     .map(|scenario| scenario.first_state()))
                 .chain((load == Load::Snapshots).then_some(State::SnapshotInstalled));
                 scenarios.patience = firsts
-                    .map(|state| (state, self.coverage.efforts.patience(state)))
+                    .map(|state| (state, self.coverage.budgets.patience(state)))
                     .filter(|(_, factor)| *factor > 1)
                     .collect();
                 (scenarios.load, scenarios.files) = (is_walk.then_some(load), files);

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use checkers::Verdict;
 use faults::kinds::Kind;
 
-use super::{Detour, PlanGenerator};
+use super::{Omission, PlanGenerator};
 use crate::plan::PlanError;
 use crate::plan::format::Plan;
 use crate::plan::options::PlanArgs;
@@ -134,11 +134,11 @@ impl PlanGenerator {
         &mut self,
         plan: &mut Plan,
         left_ms: u64,
-        detours: &BTreeSet<Detour>,
+        omissions: &BTreeSet<Omission>,
     ) -> Option<Unasked> {
         if !self.base.faults.are_asked_for() {
             plan.faults.kinds.clone_from(&self.base.faults.kinds);
-            self.avoid_kinds(plan, detours);
+            self.avoid_kinds(plan, omissions);
         }
         // Until then, a failure may be due to the setup.
         let has_worked = !self.coverage.exercised.is_empty();

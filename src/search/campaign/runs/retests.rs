@@ -6,7 +6,7 @@ use super::turns::Turn;
 use super::{Campaign, Job, Progress};
 use crate::plan::format::Plan;
 use crate::search::campaign::problem::Inherited;
-use crate::search::campaign::{Cell, CellSummary, Detour, Problem};
+use crate::search::campaign::{Cell, CellSummary, Omission, Problem};
 use crate::search::explain::Explanation;
 use crate::search::goal::{Goal, Shown};
 use crate::search::retest::{Extent, Past};
@@ -79,11 +79,11 @@ impl Campaign {
             .groups
             .iter()
             .filter(|problem| problem.fails_campaign());
-        let detours =
-            Vec::from_iter(found.flat_map(|problem| Detour::around(problem, &self.summary)));
+        let omissions =
+            Vec::from_iter(found.flat_map(|problem| Omission::around(problem, &self.summary)));
         plan.check
             .set_aside
-            .retain(|entry| detours.contains(&Detour::Check(entry.clone())));
+            .retain(|entry| omissions.contains(&Omission::Check(entry.clone())));
         let mut bench = self.bench(runner, goal(&plan), time_ms);
         let cell = &self.cells[due.cell];
         let (cell, base) = (cell.summary.clone(), cell.plan.clone());

@@ -5,7 +5,7 @@ use std::path::Path;
 use basics::Result;
 
 use super::{Campaign, Job, Progress};
-use crate::search::campaign::{Detour, Problem};
+use crate::search::campaign::{Omission, Problem};
 use crate::search::explain::{Explanation, TIMES, explain};
 use crate::search::goal::Goal;
 use crate::search::rate::Rate;
@@ -126,10 +126,10 @@ impl Campaign {
         });
         // Another problem would end the experiments, or pass for this one.
         let original = original.map(|mut original| {
-            for (other, detour, _) in Detour::due(&self.summary, &run.cell) {
-                let hides_goal = matches!(&detour, Detour::Check(entry) if goal.0.iter().any(|own| own.covers(&entry.fingerprint())));
+            for (other, omission, _) in Omission::due(&self.summary, &run.cell) {
+                let hides_goal = matches!(&omission, Omission::Check(entry) if goal.0.iter().any(|own| own.covers(&entry.fingerprint())));
                 if !other.runs.contains(&due.run) && !hides_goal {
-                    detour.relax(&mut original.plan);
+                    omission.relax(&mut original.plan);
                 }
             }
             original

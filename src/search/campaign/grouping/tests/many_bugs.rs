@@ -48,9 +48,10 @@ fn through(stages: &[Stage], symptom: &str) -> RunSummary {
     }
 }
 
-fn detours(runs: Vec<RunSummary>) -> String {
+fn omissions(runs: Vec<RunSummary>) -> String {
     let summary = campaign(1, None, runs);
-    Vec::from_iter(Detour::due(&summary, "").map(|(_, detour, _)| detour.to_string())).join(", ")
+    Vec::from_iter(Omission::due(&summary, "").map(|(_, omission, _)| omission.to_string()))
+        .join(", ")
 }
 
 #[test]
@@ -229,7 +230,7 @@ fn the_search_goes_without_what_a_frequent_problem_needs() {
             .concat()
         };
         assert_eq!(
-            [detours(runs(3)), detours(runs(30))],
+            [omissions(runs(3)), omissions(runs(30))],
             [expected, ""],
             "{symptom}"
         );
@@ -237,31 +238,31 @@ fn the_search_goes_without_what_a_frequent_problem_needs() {
 }
 
 #[test]
-fn a_detour_that_does_not_help_is_given_up() {
+fn a_omission_that_does_not_help_is_given_up() {
     for (symptom, next) in [
         ("lost-write", ""),
         ("replicas-differ", "the check for \"replicas differ\""),
     ] {
         let usual = through(&[Stage::NoFaults], symptom);
         let around = RunSummary {
-            detours: [Detour::Operation("cas".to_owned())].into(),
+            omissions: [Omission::Operation("cas".to_owned())].into(),
             ..usual.clone()
         };
-        assert_eq!(detours([vec![usual], vec![around; 3]].concat()), next);
+        assert_eq!(omissions([vec![usual], vec![around; 3]].concat()), next);
     }
 }
 
 #[test]
-fn a_detour_that_has_not_helped_in_one_cell_is_not_tried_in_the_next() {
+fn a_omission_that_has_not_helped_in_one_cell_is_not_tried_in_the_next() {
     let usual = through(&[Stage::NoFaults], "lost-write");
     let elsewhere = RunSummary {
         cell: "another".to_owned(),
-        detours: [Detour::Operation("cas".to_owned())].into(),
+        omissions: [Omission::Operation("cas".to_owned())].into(),
         ..usual.clone()
     };
     for (futile_runs, expected) in [(2, "cas"), (3, "")] {
         let runs = [vec![usual.clone()], vec![elsewhere.clone(); futile_runs]];
-        assert_eq!(detours(runs.concat()), expected);
+        assert_eq!(omissions(runs.concat()), expected);
     }
 }
 
@@ -269,7 +270,7 @@ fn a_detour_that_has_not_helped_in_one_cell_is_not_tried_in_the_next() {
 fn all_suspected_operations_are_left_out_at_once() {
     let mut failed = through(&[Stage::NoFaults], "replicas-differ");
     failed.optional_operations.insert("delete".to_owned());
-    assert_eq!(detours(vec![failed]), "cas, delete");
+    assert_eq!(omissions(vec![failed]), "cas, delete");
 }
 
 #[test]
@@ -278,7 +279,7 @@ fn a_few_early_failures_keep_the_faults_from_fewer_runs_than_many_do() {
         let [failed, passed] =
             ["no-progress", ""].map(|symptom| through(&[Stage::Restarts], symptom));
         let summary = campaign(1, None, [vec![failed; count], vec![passed; count]].concat());
-        Detour::due(&summary, "").next().unwrap().2
+        Omission::due(&summary, "").next().unwrap().2
     });
     assert_eq!(avoiding_percents, [50, 90]);
 }
@@ -296,7 +297,7 @@ fn an_operation_that_experiments_have_cleared_is_not_left_out() {
         });
         let explanation = studied.study.as_mut().unwrap().explanation.as_mut();
         explanation.unwrap().experiments = vec![serde_json::from_value(experiment).unwrap()];
-        assert_eq!(detours(vec![studied]), expected);
+        assert_eq!(omissions(vec![studied]), expected);
     }
 }
 
@@ -315,12 +316,12 @@ fn the_search_goes_without_the_check_that_ends_most_runs_of_a_problem() {
     let mut runs = vec![calm("replicas-differ", &[]); 2];
     runs.push(gravest);
     assert_eq!(listed(&first(runs.clone())), "NEW lost write x3");
-    assert_eq!(detours(runs.clone()), "the check for \"replicas differ\"");
+    assert_eq!(omissions(runs.clone()), "the check for \"replicas differ\"");
 
-    let check = Detour::Check(Accepted::set_aside(&fingerprint("replicas-differ")).unwrap());
+    let check = Omission::Check(Accepted::set_aside(&fingerprint("replicas-differ")).unwrap());
     runs[2].also.insert(fingerprint("replicas-differ"));
     runs.push(RunSummary {
-        detours: [check].into(),
+        omissions: [check].into(),
         ..run("applied-twice")
     });
     assert_eq!(first(runs).groups.len(), 2);
@@ -335,22 +336,22 @@ fn the_search_goes_without_the_check_that_has_hidden_another_anomaly() {
             "the check for \"refused write took effect\"",
         ),
     ] {
-        assert_eq!(detours(vec![calm("refused-write", &[also])]), expected);
+        assert_eq!(omissions(vec![calm("refused-write", &[also])]), expected);
     }
 }
 
 #[test]
 fn the_search_goes_without_all_anomalies_of_isolation_at_once() {
     let failed = calm("isolation site=G2-item", &[]);
-    assert_eq!(detours(vec![failed]), "the check for \"isolation\"");
+    assert_eq!(omissions(vec![failed]), "the check for \"isolation\"");
 }
 
 #[test]
 fn what_fails_although_stale_reads_are_set_aside_is_another_problem() {
-    let check = Detour::Check(Accepted::set_aside(&fingerprint("stale-read")).unwrap());
-    for (detours, expected) in [([].into(), 1), ([check].into(), 2)] {
+    let check = Omission::Check(Accepted::set_aside(&fingerprint("stale-read")).unwrap());
+    for (omissions, expected) in [([].into(), 1), ([check].into(), 2)] {
         let vague = RunSummary {
-            detours,
+            omissions,
             ..run("inconsistent")
         };
         assert_eq!(first(vec![run("stale-read"), vague]).groups.len(), expected);
@@ -359,10 +360,10 @@ fn what_fails_although_stale_reads_are_set_aside_is_another_problem() {
 
 #[test]
 fn a_graver_problem_does_not_take_in_the_one_that_it_was_found_behind() {
-    let check = Detour::Check(Accepted::set_aside(&fingerprint("replicas-differ")).unwrap());
-    for (detours, expected) in [([].into(), 1), ([check].into(), 2)] {
+    let check = Omission::Check(Accepted::set_aside(&fingerprint("replicas-differ")).unwrap());
+    for (omissions, expected) in [([].into(), 1), ([check].into(), 2)] {
         let graver = RunSummary {
-            detours,
+            omissions,
             ..explained("lost-write", &[])
         };
         assert_eq!(

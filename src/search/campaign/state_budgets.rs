@@ -10,10 +10,10 @@ const MISSES_TO_GIVE_UP: u64 = 4;
 
 /// How the search for each state has fared.
 #[derive(Debug, Default)]
-pub(super) struct Efforts(BTreeMap<State, Effort>);
+pub(super) struct StateBudgets(BTreeMap<State, StateBudget>);
 
 #[derive(Debug, Clone, Copy)]
-enum Effort {
+enum StateBudget {
     /// No run has reached it. So many scenes missed it with this patience.
     Trying {
         patience: u64,
@@ -26,25 +26,25 @@ enum Effort {
     GivenUp,
 }
 
-impl Efforts {
+impl StateBudgets {
     pub fn reach(&mut self, state: State, patience: u64) {
         let patience = match self.0.get(&state) {
-            Some(Effort::Reached { patience: enough }) => patience.min(*enough),
+            Some(StateBudget::Reached { patience: enough }) => patience.min(*enough),
             _ => patience,
         };
-        self.0.insert(state, Effort::Reached { patience });
+        self.0.insert(state, StateBudget::Reached { patience });
     }
 
     /// Counts a scene that missed a state. Runs overlap, so it may have had an earlier patience.
     pub fn miss(&mut self, state: State, had: u64) {
-        let trying = |patience, misses| Effort::Trying { patience, misses };
-        let effort = self.0.entry(state).or_insert(trying(1, 0));
-        if let Effort::Trying { patience, misses } = *effort
+        let trying = |patience, misses| StateBudget::Trying { patience, misses };
+        let budget = self.0.entry(state).or_insert(trying(1, 0));
+        if let StateBudget::Trying { patience, misses } = *budget
             && had == patience
         {
-            *effort = match (patience, misses + 1) {
+            *budget = match (patience, misses + 1) {
                 (..PATIENCE_MAX, MISSES_TO_DOUBLE) => trying(2 * patience, 0),
-                (_, MISSES_TO_GIVE_UP) => Effort::GivenUp,
+                (_, MISSES_TO_GIVE_UP) => StateBudget::GivenUp,
                 (_, misses) => trying(patience, misses),
             };
         }
@@ -52,12 +52,14 @@ impl Efforts {
 
     pub fn patience(&self, state: State) -> u64 {
         match self.0.get(&state) {
-            Some(Effort::Trying { patience, .. } | Effort::Reached { patience }) => *patience,
+            Some(StateBudget::Trying { patience, .. } | StateBudget::Reached { patience }) => {
+                *patience
+            }
             _ => 1,
         }
     }
 
     pub fn has_given_up(&self, state: State) -> bool {
-        matches!(self.0.get(&state), Some(Effort::GivenUp))
+        matches!(self.0.get(&state), Some(StateBudget::GivenUp))
     }
 }

@@ -23,35 +23,35 @@ const FREQUENT_RUNS: u64 = 2;
 const FREQUENT_PERCENT: u64 = 15;
 /// Few runs follow that could correct a high share, so the first failures are weighed against these.
 const ASSUMED_PASSES: u64 = 4;
-/// Other bugs may need what a detour leaves out, so some runs always have it.
+/// Other bugs may need what an omission leaves out, so some runs always have it.
 const AVOIDING_PERCENT_MAX: u64 = 90;
-/// A detour is given up once the problem has ended this many of its runs, unless it halves the rate.
+/// An omission is given up once the problem has ended this many of its runs, unless it halves the rate.
 const FUTILE_RUNS: u64 = 3;
 
 /// What a run goes without.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Detour {
+pub(crate) enum Omission {
     Operation(String),
     Faults(Stage),
     Check(Accepted),
 }
 
-impl Detour {
+impl Omission {
     /// Returns those around the frequent problems of a cell, each with the percentage of runs that should take it.
     pub fn due<'a>(
         summary: &'a Summary,
         cell: &'a str,
-    ) -> impl Iterator<Item = (&'a Problem, Detour, u64)> {
+    ) -> impl Iterator<Item = (&'a Problem, Omission, u64)> {
         let problems = summary
             .groups
             .iter()
             .filter(move |problem| problem.fails_campaign() && problem.cells.contains(cell));
         problems.flat_map(move |problem| {
-            let detours = Detour::promising(problem, summary).into_iter();
-            detours.filter_map(move |detour| {
+            let omissions = Omission::promising(problem, summary).into_iter();
+            omissions.filter_map(move |omission| {
                 let Rate { failed, runs } = rate(problem, summary, |run| {
-                    run.cell == cell && !run.detours.contains(&detour)
+                    run.cell == cell && !run.omissions.contains(&omission)
                 });
                 let percent = match problem.stage {
                     Some(Stage::NoFaults) => 100 * (failed + 1) / (runs + 1),
@@ -59,43 +59,44 @@ impl Detour {
                     _ => 100 * failed / (runs + ASSUMED_PASSES),
                 };
                 let avoiding_percent = (2 * percent).min(AVOIDING_PERCENT_MAX);
-                (percent >= FREQUENT_PERCENT).then_some((problem, detour, avoiding_percent))
+                (percent >= FREQUENT_PERCENT).then_some((problem, omission, avoiding_percent))
             })
         })
     }
 
     /// Returns the first way around a problem that has not proved futile in its cells. Suspected
     /// operations go together, so that a few runs can clear them all.
-    fn promising(problem: &Problem, summary: &Summary) -> Vec<Detour> {
-        let mut detours = Detour::around(problem, summary);
-        detours.retain(|detour| {
+    fn promising(problem: &Problem, summary: &Summary) -> Vec<Omission> {
+        let mut omissions = Omission::around(problem, summary);
+        omissions.retain(|omission| {
             let [around, usual] = [true, false].map(|is_taken| {
                 rate(problem, summary, |run| {
-                    problem.cells.contains(&run.cell) && run.detours.contains(detour) == is_taken
+                    problem.cells.contains(&run.cell)
+                        && run.omissions.contains(omission) == is_taken
                 })
             });
             around.failed < FUTILE_RUNS
                 || 2 * around.failed * usual.runs <= usual.failed * around.runs
         });
         let operations =
-            (detours.iter()).take_while(|detour| matches!(detour, Detour::Operation(_)));
-        detours.truncate(operations.count().max(1));
-        detours
+            (omissions.iter()).take_while(|omission| matches!(omission, Omission::Operation(_)));
+        omissions.truncate(operations.count().max(1));
+        omissions
     }
 
     /// Returns the ways that may lead around a problem. Those that hide the least come first.
-    pub fn around(problem: &Problem, summary: &Summary) -> Vec<Detour> {
+    pub fn around(problem: &Problem, summary: &Summary) -> Vec<Omission> {
         let Some(found) = usual_sign(problem, summary) else {
             return Vec::new();
         };
         let (kind, runs) = (found.symptom.kind, problem.runs_in(summary));
-        let check = Accepted::set_aside(found).map(Detour::Check);
+        let check = Accepted::set_aside(found).map(Omission::Check);
         let needed = problem
             .explanation
             .iter()
             .flat_map(|explanation| explanation.needed_operations());
-        let mut detours = Vec::from_iter(needed.cloned().map(Detour::Operation));
-        detours.extend(check.clone().filter(|_| kind.leaves_data_intact()));
+        let mut omissions = Vec::from_iter(needed.cloned().map(Omission::Operation));
+        omissions.extend(check.clone().filter(|_| kind.leaves_data_intact()));
         match problem.stage {
             // Without the invariant's check, the damage would pass for another problem.
             Some(Stage::NoFaults)
@@ -109,15 +110,17 @@ impl Detour {
                     let mut explanations = problem.explanation.iter();
                     !explanations.any(|explanation| explanation.has_decided(name))
                 });
-                detours.extend(suspects.cloned().map(Detour::Operation));
+                omissions.extend(suspects.cloned().map(Omission::Operation));
                 let mut behind = runs.flat_map(|run| &run.also);
                 // Replicas can differ in what no client sees, and the clients then still find other bugs.
                 let leaves_checks = found.symptom.site.is_some()
                     || kind == SymptomKind::ReplicasDiffer
                     || behind.any(|other| other.symptom.kind.stands_alone());
-                detours.extend(check.filter(|_| leaves_checks));
+                omissions.extend(check.filter(|_| leaves_checks));
             }
-            Some(Stage::NoFaults) => detours.extend(check.filter(|_| kind < SymptomKind::NodeDown)),
+            Some(Stage::NoFaults) => {
+                omissions.extend(check.filter(|_| kind < SymptomKind::NodeDown))
+            }
             simplest => {
                 let is_suspect = |stage: &Stage| {
                     let with_it = runs.clone().filter(|run| run.stages.contains(stage));
@@ -127,24 +130,24 @@ impl Detour {
                         && 2 * with_it.count() > problem.runs.len()
                 };
                 let hardest_first = Stage::VARIANTS.iter().rev().copied();
-                detours.extend(hardest_first.filter(is_suspect).map(Detour::Faults));
+                omissions.extend(hardest_first.filter(is_suspect).map(Omission::Faults));
             }
         }
-        detours
+        omissions
     }
 
     /// Takes its operation or check out of a plan. Faults must go before the schedule is drawn.
     pub fn relax(&self, plan: &mut Plan) {
         match self {
-            Detour::Operation(name) => drop(plan.workload.left_out.insert(name.clone())),
-            Detour::Check(entry) => drop(plan.check.set_aside.insert(entry.clone())),
-            Detour::Faults(_) => {}
+            Omission::Operation(name) => drop(plan.workload.left_out.insert(name.clone())),
+            Omission::Check(entry) => drop(plan.check.set_aside.insert(entry.clone())),
+            Omission::Faults(_) => {}
         }
     }
 
     /// Says what the runs of a campaign went without.
     pub fn line(summary: &Summary) -> Option<String> {
-        let mut taken = Vec::from_iter(summary.runs.iter().flat_map(|run| &run.detours));
+        let mut taken = Vec::from_iter(summary.runs.iter().flat_map(|run| &run.omissions));
         taken.sort();
         let counts = taken
             .chunk_by(PartialEq::eq)
@@ -170,10 +173,10 @@ fn rate(problem: &Problem, summary: &Summary, is_counted: impl Fn(&RunSummary) -
 
 /// Returns the sign of a problem that ends most runs. Its title is the gravest one, which may be rare.
 fn usual_sign<'a>(problem: &'a Problem, summary: &Summary) -> Option<&'a Fingerprint> {
-    // A detour must not change the sign that it was chosen for.
+    // An omission must not change the sign that it was chosen for.
     let usual_runs = problem
         .runs_in(summary)
-        .filter(|run| run.detours.is_empty());
+        .filter(|run| run.omissions.is_empty());
     let signs = Vec::from_iter(usual_runs.filter_map(RunSummary::fingerprint));
     problem.fingerprints.iter().min_by_key(|own| {
         let count = signs
@@ -184,12 +187,12 @@ fn usual_sign<'a>(problem: &'a Problem, summary: &Summary) -> Option<&'a Fingerp
     })
 }
 
-impl fmt::Display for Detour {
+impl fmt::Display for Omission {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Detour::Operation(name) => f.write_str(name),
-            Detour::Faults(stage) => stage.fmt(f),
-            Detour::Check(entry) => write!(f, "the check for \"{}\"", entry.fingerprint()),
+            Omission::Operation(name) => f.write_str(name),
+            Omission::Faults(stage) => stage.fmt(f),
+            Omission::Check(entry) => write!(f, "the check for \"{}\"", entry.fingerprint()),
         }
     }
 }

@@ -119,7 +119,7 @@ impl Run {
 
 /// The runs under way, each by a number, and what the machine has left for more.
 #[derive(Debug, Default)]
-pub(crate) struct Room {
+pub(crate) struct Admission {
     processors: u64,
     fair_percent: u64,
     runs: BTreeMap<u64, Run>,
@@ -133,12 +133,12 @@ pub(crate) struct Room {
     starts: u64,
 }
 
-impl Room {
+impl Admission {
     pub fn new(processors: u64) -> Self {
-        Room {
+        Admission {
             processors,
             fair_percent: FAIR_PERCENT,
-            ..Room::default()
+            ..Admission::default()
         }
     }
 

@@ -9,7 +9,6 @@ use crate::schedule::draw::LENGTH_MS_MIN;
 use crate::schedule::{Condition, Observed, Planned};
 
 /// What became of the faults that were to be held back.
-#[doc(hidden)]
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct HeldBack {
     /// How much later they begin.
@@ -18,7 +17,6 @@ pub struct HeldBack {
     pub dropped: Vec<u64>,
 }
 
-#[doc(hidden)]
 impl Agenda {
     /// Returns when the injection or healing that was last returned was due.
     pub fn due_ms(&self) -> u64 {

@@ -40,7 +40,7 @@ const PERIOD: Duration = Duration::from_millis(10);
 const URGENT_PERIOD: Duration = Duration::from_millis(1);
 
 /// Watches all logs of a run.
-pub struct Keeper {
+pub struct LogWatcher {
     logs: Arc<Mutex<Vec<Log>>>,
     /// `None` once they are finished.
     clients: Arc<Mutex<Option<ClientLogs>>>,
@@ -74,7 +74,7 @@ pub struct Kept {
     pub cuts: Vec<String>,
 }
 
-impl Keeper {
+impl LogWatcher {
     /// Starts watching the nodes' standard streams, before any node runs.
     /// They are searched for the failures and events that their definition names, if they have one.
     pub fn start(
@@ -143,7 +143,7 @@ impl Keeper {
         let logs = Arc::new(Mutex::new(logs.collect()));
         let ((wake, woken), is_urgent) = (channel(), Arc::<AtomicBool>::default());
         let clients = Arc::new(Mutex::new(Some(ClientLogs::new(folder, end_bytes, begun))));
-        let keeper = Keeper {
+        let watcher = LogWatcher {
             clients: Arc::clone(&clients),
             logs: Arc::clone(&logs),
             excuses: Arc::clone(&excuses),
@@ -155,8 +155,8 @@ impl Keeper {
             wake,
         };
         for node in plan.system.nodes.iter().filter(|_| has_definition) {
-            keeper.add_sdk(folder, node, &folder.node_path(node), is_here);
-            keeper.add_trace(folder, node);
+            watcher.add_sdk(folder, node, &folder.node_path(node), is_here);
+            watcher.add_trace(folder, node);
         }
         let period = Pace::of(plan).stretch(if exact::is_inside() {
             VIRTUAL_PERIOD
@@ -195,7 +195,7 @@ impl Keeper {
         };
         let started = thread::Builder::new().name("logs".to_owned()).spawn(watch);
         started
-            .map(|_| keeper)
+            .map(|_| watcher)
             .or_failed("failed to start a thread")
     }
 
@@ -254,7 +254,7 @@ impl Keeper {
         flush(&self.logs, &self.excuses, &[Content::Sdk]);
     }
 
-    /// Returns a function that also reads the lines of the nodes, for threads that cannot borrow the keeper.
+    /// Returns a function that also reads the lines of the nodes, for threads that cannot borrow the watcher.
     pub fn flusher(&self) -> impl Fn() + use<> {
         let (logs, excuses) = (Arc::clone(&self.logs), Arc::clone(&self.excuses));
         move || flush(&logs, &excuses, &[Content::Sdk, Content::Text])
@@ -299,12 +299,12 @@ impl Keeper {
     /// Says whether new lines must be read as soon as they are written.
     pub fn set_urgent(&self, is_urgent: bool) {
         if !self.is_urgent.swap(is_urgent, Ordering::Relaxed) && is_urgent {
-            // The thread runs until the keeper is dropped.
+            // The thread runs until the watcher is dropped.
             let _ = self.wake.send(());
         }
     }
 
-    /// Returns whether only [`Keeper::poll`] finds the lines of some log at once.
+    /// Returns whether only [`LogWatcher::poll`] finds the lines of some log at once.
     pub fn needs_polls(&self) -> bool {
         self.logs
             .try_lock()
@@ -410,7 +410,7 @@ fn flush(logs: &Mutex<Vec<Log>>, excuses: &Excuses, contents: &[Content]) {
     }
 }
 
-impl Drop for Keeper {
+impl Drop for LogWatcher {
     fn drop(&mut self) {
         // A run that failed leaves no holes either.
         self.finish_clients();

@@ -16,7 +16,7 @@ const POLL: Duration = Duration::from_millis(20);
 /// A thread that applies the active distortions to new processes. It starts on first use and stops
 /// on drop.
 #[derive(Debug, Default)]
-pub(crate) struct Keeper(Mutex<Option<Running>>);
+pub(crate) struct ClockWatcher(Mutex<Option<Running>>);
 
 #[derive(Debug)]
 struct Running {
@@ -25,7 +25,7 @@ struct Running {
     thread: Option<JoinHandle<()>>,
 }
 
-impl Keeper {
+impl ClockWatcher {
     /// Starts watching these nodes, unless the thread is already running.
     pub fn watch(&self, nodes: &Arc<[Node]>) -> std::io::Result<()> {
         let mut running = self.0.lock();

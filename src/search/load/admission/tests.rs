@@ -9,14 +9,14 @@ fn demand(rate_per_s: u64) -> Demand {
 
 /// A machine on which each run takes `cost` of processor time, and other work takes `others`.
 struct Machine {
-    room: Room,
+    room: Admission,
     cost: u64,
     others: u64,
 }
 
 impl Machine {
     fn new(processors: u64, cost: u64, others: u64) -> Self {
-        let room = Room::new(processors);
+        let room = Admission::new(processors);
         Machine { room, cost, others }
     }
 

@@ -26,7 +26,7 @@ const TRIED_TURNS: u64 = 12;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
-pub struct Inside {
+pub struct Instrumentation {
     /// For each assertion that should be reached, by its message, how many runs reached it.
     pub assertions: BTreeMap<String, u64>,
     /// The nodes and tests that wrote no catalog. `assertions` lacks those of theirs that never ran.
@@ -36,9 +36,12 @@ pub struct Inside {
     pub failpoints: BTreeMap<String, Tries>,
 }
 
-impl Inside {
+impl Instrumentation {
     pub(super) fn of(history: &History) -> Self {
-        let (nemesis, mut inside) = (Vec::from_iter(history.events.nemesis()), Inside::default());
+        let (nemesis, mut inside) = (
+            Vec::from_iter(history.events.nemesis()),
+            Instrumentation::default(),
+        );
         let stated = Assertions::last(&nemesis)
             .and_then(Noted::ok)
             .unwrap_or_default();
@@ -66,10 +69,10 @@ impl Inside {
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        *self == Inside::default()
+        *self == Instrumentation::default()
     }
 
-    pub(super) fn add(&mut self, other: &Inside) {
+    pub(super) fn add(&mut self, other: &Instrumentation) {
         self.uncataloged.extend(other.uncataloged.iter().cloned());
         merge(&mut self.assertions, &other.assertions, |sum, runs| {
             *sum = sum.saturating_add(*runs)
@@ -140,13 +143,13 @@ mod tests {
 
     #[test]
     fn every_failpoint_gets_its_turn_and_those_that_never_fired_are_named() {
-        let mut all = Inside::default();
+        let mut all = Instrumentation::default();
         all.failpoints
             .extend(["a", "b", "never"].map(|it| (it.to_owned(), Tries::default())));
         for seed in 0..4 {
             let point = all.due_failpoints(seed).remove(0);
             let missed = u64::from(point == "never");
-            all.add(&Inside {
+            all.add(&Instrumentation {
                 uncataloged: BTreeSet::from_iter((seed == 2).then(|| "n1".to_owned())),
                 assertions: [
                     ("rare".to_owned(), u64::from(seed == 1)),
