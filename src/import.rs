@@ -47,7 +47,7 @@ pub struct Checked {
     pub history: History,
     /// The model and checks that were asked for or inferred.
     #[doc(hidden)]
-    pub criteria: Criteria,
+    pub(crate) criteria: Criteria,
     /// The results of the checks.
     pub judged: Judged,
 }

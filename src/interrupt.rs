@@ -15,7 +15,7 @@ use parking_lot::Mutex;
 use tokio::runtime::Runtime;
 
 /// Creating this file in a run folder stops the run early. Any process may create it.
-pub const STOP_FILE: &str = "stop";
+pub(crate) const STOP_FILE: &str = "stop";
 
 /// The exit status after a second signal. Shells use it for termination by SIGINT.
 pub(crate) const ENDED_BY_SIGNAL: i32 = 130;

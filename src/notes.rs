@@ -95,7 +95,7 @@ pub(crate) struct Noted<N> {
 
 impl<N> Noted<N> {
     /// Returns the note unless it is malformed, for what only explains or excuses.
-    pub fn ok(self) -> Option<N> {
+    pub(crate) fn ok(self) -> Option<N> {
         self.note.ok()
     }
 }

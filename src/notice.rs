@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 /// An event to show to the user. Times are milliseconds since the run's start.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "notice", rename_all = "kebab-case")]
-pub enum Notice {
+pub(crate) enum Notice {
     /// Where the nodes run, and which faults are unavailable there.
     Sandbox {
         /// Whether the nodes run in namespaces.
@@ -92,7 +92,7 @@ impl Notice {
 pub(crate) struct Notifier(pub mpsc::Sender<Notice>);
 
 impl Notifier {
-    pub fn send(&self, mut notice: Notice) {
+    pub(crate) fn send(&self, mut notice: Notice) {
         if let Notice::Fault { text, .. }
         | Notice::NodeExit { text, .. }
         | Notice::Phase { text }
@@ -107,7 +107,7 @@ impl Notifier {
         let _ = self.0.send(notice);
     }
 
-    pub fn phase(&self, text: impl Into<String>) {
+    pub(crate) fn phase(&self, text: impl Into<String>) {
         self.send(Notice::Phase { text: text.into() });
     }
 }
@@ -123,7 +123,7 @@ pub struct Failure {
 
 impl Failure {
     /// Creates a failure for an unavailable feature. `text` gives its name, cause and remedy.
-    pub fn unavailable(text: String) -> Self {
+    pub(crate) fn unavailable(text: String) -> Self {
         Failure {
             text,
             is_unavailable: true,
@@ -193,7 +193,7 @@ impl UnavailableFault {
 
 /// A snapshot of a run's progress.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-pub struct Progress {
+pub(crate) struct Progress {
     /// The time since the run's start.
     pub at_ms: u64,
     /// Operations that took effect.
@@ -215,7 +215,7 @@ pub struct Progress {
 
 /// The progress of the online check.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct OnlineProgress {
+pub(crate) struct OnlineProgress {
     /// The history is decided up to this time, with the exceptions in the fields below.
     pub through_ms: Option<u64>,
     /// Whether that time lags the run by more than a fixed threshold.

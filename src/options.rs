@@ -12,11 +12,11 @@ use clap::error::{ContextKind, ErrorKind};
 use crate::units::{size_mib, time_ms};
 
 /// The default store, relative to the working directory.
-pub const DEFAULT_STORE: &str = "runs";
+pub(crate) const DEFAULT_STORE: &str = "runs";
 
 /// The options of every command.
 #[derive(Debug, Clone, Default, Args)]
-pub struct GlobalArgs {
+pub(crate) struct GlobalArgs {
     /// Show no progress
     ///
     /// run, replay, maelstrom and check print only the verdict's line.
@@ -65,7 +65,7 @@ pub(crate) fn reworded(mut error: clap::Error) -> clap::Error {
 
 /// How a verdict is printed.
 #[derive(Debug, Clone, Default, Args)]
-pub struct OutputArgs {
+pub(crate) struct OutputArgs {
     /// Print only one JSON document
     #[arg(long)]
     pub json: bool,
@@ -73,7 +73,7 @@ pub struct OutputArgs {
 
 /// Where runs are kept.
 #[derive(Debug, Clone, Args)]
-pub struct StoreArgs {
+pub(crate) struct StoreArgs {
     /// Where runs are kept
     #[arg(long, value_name = "DIR", default_value = DEFAULT_STORE)]
     pub store: PathBuf,

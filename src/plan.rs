@@ -36,8 +36,7 @@ mod tests;
 mod validate;
 mod versions;
 
-pub use format::{
-    HistoryFormat, NetworkBackend, NetworkPlan, PLAN_VERSION, PlanError, SandboxMode,
-};
+pub(crate) use format::PLAN_VERSION;
+pub(crate) use format::{HistoryFormat, NetworkBackend, NetworkPlan, PlanError, SandboxMode};
 pub(crate) use make::{draw, of_options, parse_options};
-pub use versions::VersionPlan;
+pub(crate) use versions::VersionPlan;

@@ -27,7 +27,7 @@ use screen::Extent;
 
 /// Writes `verdict.json`, `report.html` and `messages.svg` into the run folder. Returns any error
 /// messages.
-pub fn write(outcome: &Outcome) -> Vec<String> {
+pub(crate) fn write(outcome: &Outcome) -> Vec<String> {
     let mut complaints = Vec::from_iter(write_verdict(outcome).err().map(String::from));
     complaints.extend(write_page(outcome).err().map(String::from));
     complaints

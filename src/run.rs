@@ -67,7 +67,7 @@ const TRACE_FILE: &str = "trace.log";
 /// # Errors
 /// Fails if the run folder cannot be created, before anything starts. Later failures are reported
 /// in the outcome, with the verdict on the history up to then.
-pub fn run(
+pub(crate) fn run(
     plan: &Plan,
     store: &Path,
     interrupt: &Interrupt,

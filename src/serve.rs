@@ -47,7 +47,7 @@ type Content = Box<dyn Read + Send>;
 ///
 /// # Errors
 /// Fails if the store does not exist or the listener cannot be used.
-pub fn serve(store: &Path, listener: TcpListener, token: &str) -> io::Result<Infallible> {
+pub(crate) fn serve(store: &Path, listener: TcpListener, token: &str) -> io::Result<Infallible> {
     serve_within(store, listener, token, STALL_LIMIT)
 }
 

@@ -31,7 +31,6 @@ use std::time::SystemTime;
 use histories::Encoding;
 use tempfile::NamedTempFile;
 
-pub use crate::options::DEFAULT_STORE;
 use crate::plan::PlanError;
 use crate::plan::format::Plan;
 use crate::terminal::inert;
@@ -352,7 +351,7 @@ pub(crate) fn private() -> fs::DirBuilder {
 }
 
 /// Creates a folder and its parents.
-pub fn create_dir_all(path: &Path) -> Result<(), StoreError> {
+pub(crate) fn create_dir_all(path: &Path) -> Result<(), StoreError> {
     fs::create_dir_all(path).map_err(|source| StoreError::Io {
         action: "create",
         path: path.to_owned(),

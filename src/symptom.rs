@@ -88,7 +88,7 @@ impl From<SymptomKind> for Symptom {
 }
 
 impl SymptomKind {
-    pub fn with_site(self, site: impl Into<String>) -> Symptom {
+    pub(crate) fn with_site(self, site: impl Into<String>) -> Symptom {
         Symptom {
             site: Some(site.into()),
             ..self.into()
@@ -96,7 +96,7 @@ impl SymptomKind {
     }
 
     /// Whether two of this kind are different failures if their sites differ.
-    pub fn is_known_by_site(self) -> bool {
+    pub(crate) fn is_known_by_site(self) -> bool {
         use SymptomKind::{Anomaly, Crash, FailedAssertion, FailedTest, LoggedFailure};
         matches!(
             self,
@@ -105,22 +105,22 @@ impl SymptomKind {
     }
 
     /// Whether it is often a bug of its own, even in a run with a graver symptom.
-    pub fn stands_alone(self) -> bool {
+    pub(crate) fn stands_alone(self) -> bool {
         self.is_known_by_site() || matches!(self, SymptomKind::StaleRead | SymptomKind::Isolation)
     }
 
     /// Whether only an answer was wrong, so that no further symptom follows from it.
-    pub fn leaves_data_intact(self) -> bool {
+    pub(crate) fn leaves_data_intact(self) -> bool {
         matches!(self, SymptomKind::StaleRead | SymptomKind::WrongPositions)
     }
 
     /// Whether it leaves open what became of the data.
-    pub fn is_vague(self) -> bool {
+    pub(crate) fn is_vague(self) -> bool {
         self.may_be(SymptomKind::LostWrite)
     }
 
     /// Whether it is a less precise name for `other`.
-    pub fn may_be(self, other: Self) -> bool {
+    pub(crate) fn may_be(self, other: Self) -> bool {
         use SymptomKind::{Inconsistent, LostWrite, MissedWrite, ReplicasDiffer, StaleRead};
         match self {
             MissedWrite => matches!(other, LostWrite | ReplicasDiffer | StaleRead),
@@ -259,7 +259,7 @@ impl Fingerprint {
     /// Compares a run's fingerprint with this failure. Every decision on "the same failure" rests on this.
     ///
     /// A broken invariant is closer to the bug than its symptom, so it decides if both have one.
-    pub fn likeness(&self, other: &Fingerprint) -> Likeness {
+    pub(crate) fn likeness(&self, other: &Fingerprint) -> Likeness {
         use SymptomKind::{Crash, FailedAssertion, LoggedFailure};
         let is_equal = self.symptom == other.symptom;
         match (self.root(), other.root()) {
@@ -281,12 +281,12 @@ impl Fingerprint {
     }
 
     /// Returns whether a run with the `other` fingerprint may have shown this failure again.
-    pub fn covers(&self, other: &Fingerprint) -> bool {
+    pub(crate) fn covers(&self, other: &Fingerprint) -> bool {
         self.likeness(other) > Likeness::Different
     }
 
     /// Returns whether a failure with these signs, the founding one first, should be known by this one too.
-    pub fn is_further_sign_of(&self, signs: &[Fingerprint]) -> bool {
+    pub(crate) fn is_further_sign_of(&self, signs: &[Fingerprint]) -> bool {
         let kind = self.symptom.kind;
         // A replica that differs may give any wrong answer. As a sign, that would also draw in the runs
         // in which none differed.
@@ -304,7 +304,7 @@ impl Fingerprint {
 
     /// Returns whether one of the two showed while the check for the other was off. They are then different
     /// failures, however alike. `was_off` knows the checks of this one's run.
-    pub fn was_found_apart_from(
+    pub(crate) fn was_found_apart_from(
         &self,
         signs: &[Fingerprint],
         was_off: impl Fn(&Fingerprint) -> bool,
@@ -318,11 +318,11 @@ impl Fingerprint {
     }
 
     /// Returns whether it leaves open what went wrong, and so covers the failures of many bugs.
-    pub fn is_vague(&self) -> bool {
+    pub(crate) fn is_vague(&self) -> bool {
         self.symptom.kind.is_vague() && self.root().is_none()
     }
 
-    pub fn is_vaguer_than(&self, other: &Fingerprint) -> bool {
+    pub(crate) fn is_vaguer_than(&self, other: &Fingerprint) -> bool {
         match self.is_vague() {
             true => !other.is_vague(),
             false => self.root().is_none() && self.symptom.is_refined_by(&other.symptom),
@@ -337,7 +337,7 @@ impl Fingerprint {
     }
 
     /// Returns the invariant, as far as it tells bugs apart.
-    pub fn root(&self) -> Option<&Invariant> {
+    pub(crate) fn root(&self) -> Option<&Invariant> {
         match self.invariant.as_ref()? {
             // A follower that answers from its own state needs no other mistake to be stale.
             _ if self.symptom.at == Some(Responder::Follower) => None,
@@ -365,7 +365,7 @@ pub(crate) mod tests {
     use super::*;
 
     /// Parses `stale-read at=follower` or `crash site=x invariant=monotonic-terms`.
-    pub fn fingerprint(text: &str) -> Fingerprint {
+    pub(crate) fn fingerprint(text: &str) -> Fingerprint {
         let fields = text
             .split(' ')
             .map(|word| word.split_once('=').unwrap_or(("kind", word)));

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 /// The assumed terminal width.
-pub const COLUMNS: usize = 100;
+pub(crate) const COLUMNS: usize = 100;
 
 /// The most that one line repeats of a name, a value or a reason.
 const LINE_BYTES_MAX: usize = 2_000;
@@ -17,7 +17,7 @@ const COMMAND_MARKS: [&str; 3] = ["##[", "##vso[", "##teamcity["];
 /// forbids, e.g. as `\u{1b}`. A tab becomes spaces.
 ///
 /// Values, node names and log lines may contain any of them.
-pub fn harmless(text: &str) -> Cow<'_, str> {
+pub(crate) fn harmless(text: &str) -> Cow<'_, str> {
     shown(text, |character| match character {
         // Logs and stack traces are indented with tabs.
         '\t' => "    ".to_owned(),
@@ -83,18 +83,18 @@ fn abridged(text: &str, bytes: usize) -> Cow<'_, str> {
 
 /// Like `harmless`, but also escapes newlines, so that a name or value cannot forge an output line.
 /// Text of more than 2,000 bytes loses its middle.
-pub fn one_line(text: &str) -> String {
+pub(crate) fn one_line(text: &str) -> String {
     harmless(&abridged(text, LINE_BYTES_MAX)).replace('\n', "\\n")
 }
 
 /// Like `one_line`, but keeps the newlines before indented lines, which messages use for quotes.
-pub fn one_message(text: &str) -> String {
+pub(crate) fn one_message(text: &str) -> String {
     let lines: Vec<String> = text.split("\n ").map(one_line).collect();
     abridged(&lines.join("\n "), MESSAGE_BYTES_MAX).into_owned()
 }
 
 /// Like `harmless`, but uses JSON escapes, which preserve the document's meaning.
-pub fn harmless_json(text: &str) -> Cow<'_, str> {
+pub(crate) fn harmless_json(text: &str) -> Cow<'_, str> {
     let text = shown(text, |character| format!("\\u{:04x}", u32::from(character)));
     without_marks(text, "\\u0023")
 }
@@ -125,13 +125,13 @@ fn is_terminal_control(character: char) -> bool {
 }
 
 /// Returns the display width in columns.
-pub fn width(text: &str) -> usize {
+pub(crate) fn width(text: &str) -> usize {
     textwrap::core::display_width(text)
 }
 
 /// Shortens text to `columns` by removing its middle. The end is kept because it holds a read's
 /// result.
-pub fn shortened(text: &str, columns: usize) -> Cow<'_, str> {
+pub(crate) fn shortened(text: &str, columns: usize) -> Cow<'_, str> {
     if width(text) <= columns {
         return Cow::Borrowed(text);
     }
@@ -159,7 +159,7 @@ pub fn shortened(text: &str, columns: usize) -> Cow<'_, str> {
 }
 
 /// Wraps `one_line` of the text to the terminal width, with a hanging indent after `before`.
-pub fn hanging(before: &str, text: &str) -> String {
+pub(crate) fn hanging(before: &str, text: &str) -> String {
     let (before, text) = (&one_line(before), &one_line(text));
     let below = " ".repeat(width(before));
     let options = textwrap::Options::new(COLUMNS)

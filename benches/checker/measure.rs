@@ -11,13 +11,13 @@ use serde::{Deserialize, Serialize};
 use crate::rows::Row;
 use crate::simulate::{Load, simulate};
 
-pub const RUNS: usize = 5;
+pub(crate) const RUNS: usize = 5;
 /// A measurement is not repeated once it has taken this long.
 const SLOW: Duration = Duration::from_secs(1);
 
 /// The results of a row.
 #[derive(Serialize, Deserialize)]
-pub struct Measured {
+pub(crate) struct Measured {
     pub operations: usize,
     pub zones: Option<Duration>,
     pub set: Option<Duration>,
@@ -33,13 +33,13 @@ pub struct Measured {
 
 /// How long the peer ran, and the limit that stopped it, if any.
 #[derive(Serialize, Deserialize)]
-pub struct Peer {
+pub(crate) struct Peer {
     pub time: Duration,
     pub limit: Option<String>,
 }
 
 /// Generates a row's history with this many operations, and checks it.
-pub fn measure(row: &Row, operations: usize) -> Measured {
+pub(crate) fn measure(row: &Row, operations: usize) -> Measured {
     let history = simulate(&Load {
         operations,
         ..row.load
@@ -110,7 +110,7 @@ fn repeat<T>(mut run: impl FnMut() -> T) -> Vec<T> {
 }
 
 /// Returns the middle value, or the lower of two.
-pub fn median<T: Ord>(values: impl IntoIterator<Item = T>) -> Option<T> {
+pub(crate) fn median<T: Ord>(values: impl IntoIterator<Item = T>) -> Option<T> {
     let mut values = Vec::from_iter(values);
     values.sort_unstable();
     let middle = values.len().checked_sub(1)? / 2;
@@ -118,7 +118,7 @@ pub fn median<T: Ord>(values: impl IntoIterator<Item = T>) -> Option<T> {
 }
 
 /// Reads a field of `/proc/self/status`, in KiB.
-pub fn status_kib(name: &str) -> u64 {
+pub(crate) fn status_kib(name: &str) -> u64 {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let line = status.lines().find_map(|line| line.strip_prefix(name));
     let kib = line.and_then(|line| line.trim().trim_end_matches(" kB").parse().ok());

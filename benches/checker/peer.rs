@@ -22,7 +22,7 @@ const MEMORY_GIB: u64 = 2;
 const POLL: Duration = Duration::from_millis(20);
 
 /// Times the peer, which must come to the right `verdict`. It may still be running afterwards.
-pub fn measure(history: &History, object: Object, verdict: Verdict) -> Peer {
+pub(crate) fn measure(history: &History, object: Object, verdict: Verdict) -> Peer {
     match object {
         Object::Register { .. } => {
             watch::<Register>(convert(history, register), check_operations, verdict)

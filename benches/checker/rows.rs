@@ -5,7 +5,7 @@ use checkers::models::ModelKind;
 use crate::simulate::{Load, Object};
 
 /// A benchmark case and its time targets.
-pub struct Row {
+pub(crate) struct Row {
     pub name: &'static str,
     pub model: ModelKind,
     pub load: Load,
@@ -15,7 +15,7 @@ pub struct Row {
 
 impl Row {
     /// Returns true if only the combined engines can decide the history in time.
-    pub fn is_hard(&self) -> bool {
+    pub(crate) fn is_hard(&self) -> bool {
         let Load {
             object,
             unknown_per_10_000,
@@ -105,7 +105,7 @@ const fn check(ms: u64) -> [Option<u64>; 3] {
 
 const MILLION: usize = 1_000_000;
 
-pub const ROWS: &[Row] = &[
+pub(crate) const ROWS: &[Row] = &[
     row("unique 1M, 10 clients", register(MILLION, 10, 0), UNIQUE),
     row("unique 1M, 25 clients", register(MILLION, 25, 0), UNIQUE),
     row("unique 1M, 50 clients", register(MILLION, 50, 0), UNIQUE),

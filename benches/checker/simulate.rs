@@ -17,7 +17,7 @@ const MARK: i64 = 1_000_000_000_007;
 
 /// The simulated data type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Object {
+pub(crate) enum Object {
     /// One register: half reads, and the rest writes or `cas`.
     Register {
         /// How many distinct values are written; 0 for a new one each time.
@@ -38,7 +38,7 @@ pub enum Object {
 
 /// The parameters of a generated history.
 #[derive(Debug, Clone, Copy)]
-pub struct Load {
+pub(crate) struct Load {
     pub object: Object,
     pub operations: usize,
     pub clients: usize,
@@ -75,7 +75,7 @@ struct State {
 }
 
 /// Generates the history for `load`, deterministically.
-pub fn simulate(load: &Load) -> History {
+pub(crate) fn simulate(load: &Load) -> History {
     let mut simulation = Simulation {
         load,
         chance: Stream::new(1, Purpose::Client, 0),

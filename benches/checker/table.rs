@@ -6,7 +6,7 @@ use crate::measure::{Measured, Peer, median};
 use crate::rows::Row;
 
 /// Returns the heading of the rows, which may be cut to a number of operations.
-pub fn title(size: Option<usize>) -> String {
+pub(crate) fn title(size: Option<usize>) -> String {
     let first = size.map_or("history".to_owned(), |size| {
         format!("the same with {size} operations")
     });
@@ -17,7 +17,7 @@ pub fn title(size: Option<usize>) -> String {
 }
 
 /// Formats a row. The ratio is the peer's time divided by that of the whole check.
-pub fn line(row: &Row, measured: &Measured) -> String {
+pub(crate) fn line(row: &Row, measured: &Measured) -> String {
     let memory = measured.memory_kib.map(|kib| (kib / 1024).to_string());
     let (peer, ratio) = match &measured.peer {
         None => ("-".to_owned(), "-".to_owned()),
@@ -43,7 +43,7 @@ pub fn line(row: &Row, measured: &Measured) -> String {
 }
 
 /// Compares all rows with the peer. Where a limit stopped it, the ratio is only a lower bound.
-pub fn summary(all: &[Measured]) -> String {
+pub(crate) fn summary(all: &[Measured]) -> String {
     let rows = Vec::from_iter(all.iter().filter_map(|it| Some((it, it.peer.as_ref()?))));
     if rows.is_empty() {
         return "\nno comparison with porcupine-rs, which needs --features peer".to_owned();

@@ -8,12 +8,12 @@ use std::time::{Duration, Instant};
 
 use crate::simulate::{Load, Object, simulate};
 
-pub const NAME: &str = "whole command 1M";
+pub(crate) const NAME: &str = "whole command 1M";
 const ROUNDS: usize = 7;
 
 /// Prints how long `whitewater check` takes on a file of JSON lines and on the same history in
 /// binary form, and how long `grep` takes to read the first.
-pub fn measure() -> io::Result<()> {
+pub(crate) fn measure() -> io::Result<()> {
     let folder = tempfile::tempdir()?;
     let lines = folder.path().join("history.jsonl");
     let binary = folder.path().join("history.bin");

@@ -52,7 +52,7 @@ pub(crate) use op::name_of;
 pub use positions::LivePositions;
 pub use recovery::recovery;
 pub use replicas::{durability, replicas};
-pub use transactions::{Consistency, UnknownConsistency};
+pub use transactions::Consistency;
 
 registry! {
     /// A check of workload-specific invariants.

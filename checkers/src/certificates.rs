@@ -35,7 +35,8 @@ use histories::Operations;
 
 pub use format::{Certificate, FORMAT, Header, PartOrder, VERSION};
 pub use longest::{Allowed, LongestOrder, Placed, longest_order};
-pub use orders::{CertifyError, certify_of};
+pub use orders::CertifyError;
+pub(crate) use orders::certify_of;
 pub use verify::{Accepted, Refusal, Refused, Verifier, VerifyError};
 
 use crate::judge::JudgeError;

@@ -13,7 +13,7 @@ pub(crate) struct Groups<T> {
 
 impl<T: Copy> Groups<T> {
     /// Collects the items that `each` emits with their groups, in order. Calls `each` twice.
-    pub fn new(groups: usize, each: impl Fn(&mut dyn FnMut(u32, T))) -> Self {
+    pub(crate) fn new(groups: usize, each: impl Fn(&mut dyn FnMut(u32, T))) -> Self {
         let mut starts = vec![0_usize; groups + 2];
         let mut any = None;
         each(&mut |group, item| {
@@ -35,32 +35,32 @@ impl<T: Copy> Groups<T> {
     }
 
     /// Groups a list of items.
-    pub fn by(groups: usize, items: &[T], group: impl Fn(&T) -> u32) -> Self {
+    pub(crate) fn by(groups: usize, items: &[T], group: impl Fn(&T) -> u32) -> Self {
         Groups::new(groups, |add| {
             items.iter().for_each(|item| add(group(item), *item));
         })
     }
 
     /// Returns the number of groups.
-    pub fn len(&self) -> u32 {
+    pub(crate) fn len(&self) -> u32 {
         self.starts.len() as u32 - 1
     }
 
-    pub fn all(&self) -> &[T] {
+    pub(crate) fn all(&self) -> &[T] {
         &self.items
     }
 
     #[inline]
-    pub fn get(&self, group: u32) -> &[T] {
+    pub(crate) fn get(&self, group: u32) -> &[T] {
         &self.items[self.starts[group as usize]..self.starts[group as usize + 1]]
     }
 
     #[inline]
-    pub fn get_mut(&mut self, group: u32) -> &mut [T] {
+    pub(crate) fn get_mut(&mut self, group: u32) -> &mut [T] {
         &mut self.items[self.starts[group as usize]..self.starts[group as usize + 1]]
     }
 
-    pub fn map<U>(&self, convert: impl Fn(&T) -> U) -> Groups<U> {
+    pub(crate) fn map<U>(&self, convert: impl Fn(&T) -> U) -> Groups<U> {
         Groups {
             starts: self.starts.clone(),
             items: self.items.iter().map(convert).collect(),
@@ -68,7 +68,7 @@ impl<T: Copy> Groups<T> {
     }
 
     /// Sorts each group.
-    pub fn sorted_by_key<K: Ord>(mut self, key: impl Fn(&T) -> K) -> Self {
+    pub(crate) fn sorted_by_key<K: Ord>(mut self, key: impl Fn(&T) -> K) -> Self {
         for group in 0..self.len() {
             self.get_mut(group).sort_unstable_by_key(&key);
         }

@@ -26,24 +26,33 @@ mod versioned_register;
 use histories::Value;
 use thiserror::Error;
 
-pub use self::{
-    append_list::{AppendList, AppendListOp},
-    bank::{Bank, BankOp, Transfer},
-    counter::{Counter, CounterOp},
-    descriptor::Object,
-    fenced_lock::{Fence, FencedLock, FencedLockOp},
-    fifo_queue::{FifoQueue, FifoQueueOp},
-    initial::InitialError,
-    kv::{Kv, KvOp},
-    multi_register::{MultiRegister, Transaction},
-    mutex::{Mutex, MutexOp},
-    owner::Owner,
-    priority_queue::{PriorityQueue, PriorityQueueOp},
-    reentrant_mutex::{Hold, ReentrantMutex, ReentrantMutexOp},
-    register::{Register, RegisterOp},
-    set::{Element, Set, SetOp},
-    stack::{Pile, Stack, StackOp},
-    versioned_register::{Versioned, VersionedOp, VersionedRegister},
+pub use self::append_list::AppendList;
+pub use self::bank::Bank;
+pub use self::counter::Counter;
+pub(crate) use self::counter::CounterOp;
+pub use self::descriptor::Object;
+pub use self::fenced_lock::FencedLock;
+pub use self::fifo_queue::FifoQueue;
+pub use self::initial::InitialError;
+pub use self::kv::Kv;
+pub use self::multi_register::MultiRegister;
+pub use self::mutex::Mutex;
+pub(crate) use self::mutex::MutexOp;
+pub(crate) use self::owner::Owner;
+pub use self::priority_queue::PriorityQueue;
+pub use self::reentrant_mutex::ReentrantMutex;
+pub use self::register::Register;
+pub(crate) use self::register::RegisterOp;
+pub use self::set::Set;
+pub(crate) use self::set::{Element, SetOp};
+pub use self::stack::Stack;
+pub(crate) use self::versioned_register::VersionedOp;
+pub use self::versioned_register::VersionedRegister;
+#[cfg(test)]
+pub(crate) use self::{
+    append_list::AppendListOp, bank::BankOp, fenced_lock::FencedLockOp, fifo_queue::FifoQueueOp,
+    kv::KvOp, multi_register::Transaction, priority_queue::PriorityQueueOp,
+    reentrant_mutex::ReentrantMutexOp, stack::StackOp,
 };
 
 use crate::model::NilReads;
@@ -126,7 +135,6 @@ impl From<UnknownModel> for basics::Error {
 
 /// A built-in model and its settings.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ModelOptions {
     /// Which model.
     pub kind: ModelKind,
@@ -153,12 +161,6 @@ impl ModelOptions {
     #[must_use]
     pub fn with_initial(self, initial: Option<Value>) -> Self {
         ModelOptions { initial, ..self }
-    }
-
-    /// Sets how a read of nil is interpreted.
-    #[must_use]
-    pub fn with_nil_reads(self, nil_reads: NilReads) -> Self {
-        ModelOptions { nil_reads, ..self }
     }
 
     /// Builds the model.

@@ -86,7 +86,6 @@ const PICTURES_MAX: u64 = 8;
 )]
 #[serde(rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Changes {
     /// As in the paper.
     #[default]
@@ -97,7 +96,6 @@ pub enum Changes {
 
 /// What a trace cannot say about itself.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct Settings {
     /// When a change of members takes effect.
     pub changes: Changes,
@@ -379,14 +377,8 @@ impl Checker {
         }));
     }
 
-    /// Returns the milestones since the last call, each with its source.
-    pub fn take_milestones(&mut self) -> Vec<(usize, Milestone)> {
-        let milestones = self.take_grouped_milestones().into_iter();
-        Vec::from_iter(milestones.map(|(source, _, milestone)| (source, milestone)))
-    }
-
-    /// Like [`Checker::take_milestones`], with the field `group` of each.
-    pub fn take_grouped_milestones(&mut self) -> Vec<(usize, Option<String>, Milestone)> {
+    /// Returns the milestones since the last call, each with its source and its field `group`.
+    pub fn take_milestones(&mut self) -> Vec<(usize, Option<String>, Milestone)> {
         std::mem::take(&mut self.output.milestones)
     }
 

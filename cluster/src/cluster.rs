@@ -22,7 +22,7 @@ use std::time::{Duration, Instant};
 
 use faults::target::DiskModel;
 use faults::{
-    CLIENTS, Clock, Commands, Distortion, Membership, Name, Target, TargetError, Unavailable,
+    CLIENTS, Clock, Distortion, Name, Target, TargetError, Unavailable,
 };
 use histories::Value;
 
@@ -83,7 +83,6 @@ pub type ProgramNames = BTreeMap<Name, BTreeMap<String, u8>>;
 
 /// The options of a cluster that have a default.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct ClusterOptions {
     /// The commands that nodes run after their last stop, also if the start fails.
     pub teardown: Teardown,
@@ -297,16 +296,6 @@ impl Cluster {
         if let Some(commands) = self.restarts.lock().remove(&node.spec.name) {
             node.restart_with(commands);
         }
-    }
-
-    /// Enables membership changes through the interface of the system under test.
-    pub fn set_membership(&mut self, membership: Box<dyn Membership + Send + Sync>) {
-        self.interfaces.membership = Ok(membership);
-    }
-
-    /// Enables sending these commands to the system under test.
-    pub fn set_commands(&mut self, commands: Box<dyn Commands + Send + Sync>) {
-        self.interfaces.commands = Ok(commands);
     }
 
     /// Returns the address assignments.

@@ -30,7 +30,6 @@ const QUOTED_LINES: (usize, usize) = (14, 6);
 
 /// What a program reported, or the signal that ended it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Crash {
     /// Such as `panic: log has a gap`.
     pub message: String,
@@ -41,7 +40,7 @@ pub struct Crash {
     pub class: Class,
     /// The errors of faults that its report names.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub errors: BTreeSet<FaultError>,
+    pub(crate) errors: BTreeSet<FaultError>,
 }
 
 /// What a report says of the thread that printed it, if the node did not exit with it.
@@ -60,7 +59,6 @@ pub enum Fate {
 /// What kind of thing went wrong.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Class {
     /// An invalid access or a corrupt heap. No program stops this way on purpose.
     MemoryError,

@@ -93,9 +93,9 @@ pub enum ClusterError {
 #[error("{action}: {error}")]
 pub struct SystemCall {
     /// The purpose of the call.
-    pub action: String,
+    pub(crate) action: String,
     /// The error number.
-    pub error: Errno,
+    pub(crate) error: Errno,
 }
 
 impl SystemCall {

@@ -27,7 +27,6 @@ pub type ExitCallback = Arc<dyn Fn(NodeExit) + Send + Sync>;
 
 /// When a node is started again after an unexpected exit.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct RestartPolicy {
     /// Whether an exit with status 0 counts too.
     pub is_always: bool,

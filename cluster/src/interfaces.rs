@@ -4,7 +4,6 @@ use faults::target::{Failpoints, no_failpoints};
 use faults::{Commands, Membership, Unavailable};
 
 /// The system's own interfaces, as far as its definition has them.
-#[non_exhaustive]
 pub struct Interfaces {
     /// Changes its members.
     pub membership: Result<Box<dyn Membership + Send + Sync>, Unavailable>,

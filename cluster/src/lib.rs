@@ -42,7 +42,7 @@ pub mod raft_trace;
 #[cfg_attr(not(target_os = "linux"), path = "remote/elsewhere.rs")]
 pub mod remote;
 #[cfg(target_os = "linux")]
-pub mod sandbox;
+mod sandbox;
 #[cfg(target_os = "linux")]
 pub mod sdk;
 pub mod selection;

@@ -51,7 +51,7 @@ enum MemoryMechanism {
 
 impl NodeLimits {
     /// Creates an empty set of limits.
-    pub fn new(token: Option<Arc<str>>) -> Self {
+    pub(crate) fn new(token: Option<Arc<str>>) -> Self {
         NodeLimits {
             token,
             ..NodeLimits::default()
@@ -59,7 +59,7 @@ impl NodeLimits {
     }
 
     /// Puts the command's child in the CPU limit's cgroup, if any, before exec.
-    pub fn attach(&self, command: &mut Command) -> io::Result<()> {
+    pub(crate) fn attach(&self, command: &mut Command) -> io::Result<()> {
         match &self.cpu {
             Some(cpu) => cpu.attach(command),
             None => Ok(()),
@@ -67,7 +67,7 @@ impl NodeLimits {
     }
 
     /// Returns the active CPU limit, if any. Each new life then needs a governor.
-    pub fn cpu(&self) -> Option<&CpuLimit> {
+    pub(crate) fn cpu(&self) -> Option<&CpuLimit> {
         self.cpu.as_ref()
     }
 
@@ -149,7 +149,7 @@ impl NodeLimits {
 
     /// Sets or lifts a limit. For CPU time, the caller must drop the old governor first and start a
     /// new one afterwards.
-    pub fn limit(
+    pub(crate) fn limit(
         &mut self,
         node: Limited<'_>,
         resource: Resource,

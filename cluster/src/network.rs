@@ -25,7 +25,7 @@ use links::Host;
 use parking_lot::Mutex;
 use tracing::debug;
 
-pub use addresses::{Addresses, CONTROL, NODES_MAX};
+pub use addresses::{Addresses, CONTROL};
 pub use entrance::Entrance;
 pub use names::DNS_PORT;
 pub use naming::NameOptions;
@@ -171,7 +171,7 @@ impl Network {
 
     /// Returns how many bytes of payload each of these nodes has delivered to each, or `None` if the
     /// back end is the bridge.
-    pub fn traffic(&self, nodes: &[Name]) -> Option<Vec<Vec<u64>>> {
+    pub(crate) fn traffic(&self, nodes: &[Name]) -> Option<Vec<Vec<u64>>> {
         let all = match &self.fabric {
             Fabric::Switch(switch) => switch.traffic(),
             Fabric::Bridge(_) => return None,

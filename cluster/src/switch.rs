@@ -56,7 +56,7 @@ pub(crate) type Placed<T> = (Arc<Rule>, Vec<(T, T)>);
 
 /// A running switch. Dropping it stops it.
 #[derive(Debug)]
-pub struct Switch {
+pub(crate) struct Switch {
     shared: Arc<Shared>,
     missed: AtomicU64,
     stop: Arc<EventFd>,

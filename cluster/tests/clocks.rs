@@ -5,10 +5,10 @@ mod processes;
 mod programs;
 mod undisturbed;
 
-pub use distortions::*;
-pub use processes::*;
-pub use programs::{program, trace};
-pub use undisturbed::*;
+pub(crate) use distortions::*;
+pub(crate) use processes::*;
+pub(crate) use programs::{program, trace};
+pub(crate) use undisturbed::*;
 
 use std::fs;
 use std::net::Ipv4Addr;

@@ -16,10 +16,10 @@ use crate::support::{Test, args, eventually, gone, succeed};
 
 macro_rules! tests {
     ($($name:ident),* $(,)?) => {
-        pub const TESTS: &[Test] = &[$((stringify!($name), || in_sandbox(stringify!($name)))),*];
+        pub(crate) const TESTS: &[Test] = &[$((stringify!($name), || in_sandbox(stringify!($name)))),*];
 
         /// Runs a test as the controller of a sandbox.
-        pub fn run(name: &str) -> ExitCode {
+        pub(crate) fn run(name: &str) -> ExitCode {
             match name {
                 $(stringify!($name) => succeed($name),)*
                 _ => panic!("there is no test {name}"),

@@ -25,10 +25,10 @@ use crate::support::{
 
 macro_rules! tests {
     ($($name:ident),* $(,)?) => {
-        pub const TESTS: &[Test] = &[$((stringify!($name), || in_sandbox(stringify!($name)))),*];
+        pub(crate) const TESTS: &[Test] = &[$((stringify!($name), || in_sandbox(stringify!($name)))),*];
 
         /// Runs a test as the controller of a sandbox.
-        pub fn run(name: &str) -> ExitCode {
+        pub(crate) fn run(name: &str) -> ExitCode {
             match name {
                 $(stringify!($name) => succeed($name),)*
                 _ => crate::outside::run_inside(name),
@@ -177,7 +177,7 @@ fn a_kill_takes_the_whole_tree() {
     check_kill_of_a_tree(Mode::Sandbox);
 }
 
-pub fn check_kill_of_a_tree(mode: Mode) {
+pub(crate) fn check_kill_of_a_tree(mode: Mode) {
     let started = Started::new(mode, &["n1", "n2"], &["tree"], &Readiness::Started);
     let cluster = started.cluster();
     let pids = |node| cluster.node_pids(node).unwrap();
@@ -245,7 +245,7 @@ fn a_pause_stops_every_process() {
     check_pause(Mode::Sandbox);
 }
 
-pub fn check_pause(mode: Mode) {
+pub(crate) fn check_pause(mode: Mode) {
     let started = Started::new(mode, &["n1", "n2"], &["count"], &Readiness::Started);
     let cluster = started.cluster();
     let (log, other) = (started.log("n1", "stdout"), started.log("n2", "stdout"));
@@ -288,7 +288,7 @@ fn no_process_erases_the_assertions_of_another() {
     check_assertions(Mode::Sandbox);
 }
 
-pub fn check_assertions(mode: Mode) {
+pub(crate) fn check_assertions(mode: Mode) {
     let started = Started::new(mode, &["n1"], &["assert", "16", "16"], &Readiness::Started);
     assert!(started.exits.recv_timeout(LIMIT).unwrap().status.success());
     let home = started.log("n1", "stdout").with_file_name("");
@@ -306,7 +306,7 @@ fn an_unexpected_exit_is_reported() {
     check_unexpected_exit(Mode::Sandbox);
 }
 
-pub fn check_unexpected_exit(mode: Mode) {
+pub(crate) fn check_unexpected_exit(mode: Mode) {
     let started = Started::new(mode, &["n1"], &["fail", "3"], &Readiness::Started);
     let exit = started.exits.recv_timeout(LIMIT).unwrap();
     assert_eq!((&*exit.node, exit.status.code()), ("n1", Some(3)));
@@ -389,14 +389,14 @@ fn a_node_that_starts_again_has_its_clocks() {
     crate::clocks::check_restart(Mode::Sandbox);
 }
 
-pub fn link(from: &str, to: &str) -> Link {
+pub(crate) fn link(from: &str, to: &str) -> Link {
     Link {
         from: from.into(),
         to: to.into(),
     }
 }
 
-pub fn connect(cluster: &Cluster, from: &str, to: &str) -> TcpStream {
+pub(crate) fn connect(cluster: &Cluster, from: &str, to: &str) -> TcpStream {
     let address = cluster.addresses().of(to).unwrap();
     let host = cluster.packet_network().unwrap().entrance(from).unwrap();
     let stream = host
@@ -407,14 +407,14 @@ pub fn connect(cluster: &Cluster, from: &str, to: &str) -> TcpStream {
     stream
 }
 
-pub fn receive(stream: &mut TcpStream, length: usize) -> Vec<u8> {
+pub(crate) fn receive(stream: &mut TcpStream, length: usize) -> Vec<u8> {
     stream.set_read_timeout(Some(LIMIT)).unwrap();
     let mut bytes = vec![0; length];
     stream.read_exact(&mut bytes).unwrap();
     bytes
 }
 
-pub fn udp(cluster: &Cluster, on: &str) -> UdpSocket {
+pub(crate) fn udp(cluster: &Cluster, on: &str) -> UdpSocket {
     let host = cluster.packet_network().unwrap().entrance(on).unwrap();
     let clients = Ipv4Addr::new(10, 77, 0, 201);
     let address = cluster.addresses().of(on).unwrap_or(clients);
@@ -422,7 +422,7 @@ pub fn udp(cluster: &Cluster, on: &str) -> UdpSocket {
 }
 
 /// Sends a datagram and asserts whether it arrives.
-pub fn check_datagram(from: &UdpSocket, to: &UdpSocket, arrives: bool) {
+pub(crate) fn check_datagram(from: &UdpSocket, to: &UdpSocket, arrives: bool) {
     let address = to.local_addr().unwrap();
     from.send_to(b"datagram", address).unwrap();
     let limit = if arrives {

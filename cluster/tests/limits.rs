@@ -39,7 +39,7 @@ fn assert_no_group_is_left() {
     assert!(left.is_empty(), "{left:?}");
 }
 
-pub fn check_graceful_end(mode: Mode) {
+pub(crate) fn check_graceful_end(mode: Mode) {
     let started = node(mode, "end-when-asked", "waiting");
     let cluster = started.cluster();
     let pids = cluster.node_pids("n1").unwrap();
@@ -71,7 +71,7 @@ pub fn check_graceful_end(mode: Mode) {
     );
 }
 
-pub fn check_refused_end(mode: Mode) {
+pub(crate) fn check_refused_end(mode: Mode) {
     let started = node(mode, "refuse-to-end", "waiting");
     let cluster = started.cluster();
     let pids = cluster.node_pids("n1").unwrap();
@@ -107,7 +107,7 @@ fn cpu_share(cluster: &Cluster, wall: Duration) -> f64 {
     (cpu_time(cluster) - before).as_secs_f64() / begin.elapsed().as_secs_f64()
 }
 
-pub fn check_cpu(mode: Mode) {
+pub(crate) fn check_cpu(mode: Mode) {
     let started = node(mode, "spin", "spinning");
     let cluster = started.cluster();
     let announced = limit(cluster, Resource::CpuPercent, Some(20));
@@ -144,7 +144,7 @@ pub fn check_cpu(mode: Mode) {
     assert_no_group_is_left();
 }
 
-pub fn check_pause_under_quota(mode: Mode) {
+pub(crate) fn check_pause_under_quota(mode: Mode) {
     let started = node(mode, "spin", "spinning");
     let cluster = started.cluster();
     limit(cluster, Resource::CpuPercent, Some(30));
@@ -180,7 +180,7 @@ pub fn check_pause_under_quota(mode: Mode) {
 }
 
 /// A limit set on a dead node applies from its start, and again after a restart.
-pub fn check_slow_start(mode: Mode) {
+pub(crate) fn check_slow_start(mode: Mode) {
     let started = node(mode, "spin", "spinning");
     let cluster = started.cluster();
     cluster.kill("n1").unwrap();
@@ -202,7 +202,7 @@ pub fn check_slow_start(mode: Mode) {
     assert_no_group_is_left();
 }
 
-pub fn check_files(mode: Mode) {
+pub(crate) fn check_files(mode: Mode) {
     let started = node(mode, "open", "opened");
     let cluster = started.cluster();
     let emfile = format!("error {}", nix::errno::Errno::EMFILE as i32);
@@ -247,7 +247,7 @@ pub fn check_files(mode: Mode) {
 }
 
 /// The limit counts as reached even if the process closes descriptors right after it.
-pub fn check_files_given_back(mode: Mode) {
+pub(crate) fn check_files_given_back(mode: Mode) {
     let started = node(mode, "give-back", "begin");
     let cluster = started.cluster();
     for _ in 0..50 {
@@ -257,7 +257,7 @@ pub fn check_files_given_back(mode: Mode) {
     }
 }
 
-pub fn check_memory(mode: Mode) {
+pub(crate) fn check_memory(mode: Mode) {
     let started = node(mode, "allocate", "begin");
     let cluster = started.cluster();
     let imposed = limit(cluster, Resource::SpareMemoryKib, Some(4096));

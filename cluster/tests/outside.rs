@@ -17,7 +17,7 @@ use crate::support::{
     park, tree_of,
 };
 
-pub const TESTS: &[Test] = &[
+pub(crate) const TESTS: &[Test] = &[
     ("exit_statuses_pass_through_all_stages", exit_statuses),
     ("a_sandbox_can_be_killed", kill_by_handle),
     ("a_dead_parent_leaves_nothing", || {
@@ -60,7 +60,7 @@ enum Stage {
 }
 
 /// Processes that tests start outside of a sandbox.
-pub fn run_helper(name: &str) -> ExitCode {
+pub(crate) fn run_helper(name: &str) -> ExitCode {
     match name {
         "parent" => parent("hold"),
         "parent-of-clocks" => parent("hold-clocks"),
@@ -72,7 +72,7 @@ pub fn run_helper(name: &str) -> ExitCode {
 }
 
 /// Controllers that tests start inside of a sandbox.
-pub fn run_inside(name: &str) -> ExitCode {
+pub(crate) fn run_inside(name: &str) -> ExitCode {
     match name {
         "exit-0" => ExitCode::from(0),
         "exit-42" => ExitCode::from(42),

@@ -7,11 +7,11 @@ mod cuts;
 mod probe;
 mod treatments;
 
-pub use capture::*;
-pub use connections::*;
-pub use corruption::*;
-pub use cuts::*;
-pub use treatments::*;
+pub(crate) use capture::*;
+pub(crate) use connections::*;
+pub(crate) use corruption::*;
+pub(crate) use cuts::*;
+pub(crate) use treatments::*;
 
 use cluster::{Backend, Cluster, NetworkSpec};
 use faults::{Link, Rule, RuleCounts, Target, Treatment};

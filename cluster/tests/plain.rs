@@ -15,7 +15,7 @@ use crate::inside::{check_kill_of_a_tree, check_pause, check_unexpected_exit};
 use crate::limits;
 use crate::support::{LIMIT, PORT, Started, Test, args, gone, states};
 
-pub const TESTS: &[Test] = &[
+pub(crate) const TESTS: &[Test] = &[
     (
         "nodes_serve_on_loopback_and_the_network_is_out_of_reach",
         serves,

@@ -10,7 +10,7 @@ use nix::unistd::{getpid, getppid, setsid};
 
 use crate::support::{OWN, park};
 
-pub fn run(name: &str, args: &[&str]) -> ExitCode {
+pub(crate) fn run(name: &str, args: &[&str]) -> ExitCode {
     match (name, args) {
         ("echo", [address, port]) => echo(address, port),
         ("tree", []) => tree(),
@@ -136,7 +136,7 @@ fn uptime() -> ExitCode {
 }
 
 /// Reads `CLOCK_MONOTONIC`, `CLOCK_BOOTTIME` and /proc/uptime.
-pub fn read_uptimes_ms() -> [u64; 3] {
+pub(crate) fn read_uptimes_ms() -> [u64; 3] {
     let read = |clock| {
         let time = nix::time::clock_gettime(clock).unwrap();
         std::time::Duration::from(time).as_millis() as u64

@@ -17,7 +17,7 @@ use socket2::{Domain, SockAddr, Socket, Type};
 
 use crate::support::{LIMIT, PORT, Started, Test, eventually};
 
-pub const TESTS: &[Test] = &[
+pub(crate) const TESTS: &[Test] = &[
     ("bytes_and_ends_arrive_as_they_were_sent", || relayed(bytes)),
     ("a_program_sees_the_peer_that_it_asked_for", || {
         relayed(peer)

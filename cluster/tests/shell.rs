@@ -23,13 +23,13 @@ use crate::support::{LIMIT, eventually};
 const POLL: Duration = Duration::from_micros(500);
 
 /// The test's side. `folder` is the parent of the data folder.
-pub struct Shell {
+pub(crate) struct Shell {
     folder: PathBuf,
     next: std::cell::Cell<u64>,
 }
 
 impl Shell {
-    pub fn new(folder: &Path) -> Self {
+    pub(crate) fn new(folder: &Path) -> Self {
         Self {
             folder: folder.to_owned(),
             next: std::cell::Cell::new(0),
@@ -37,7 +37,7 @@ impl Shell {
     }
 
     /// Sends a command without waiting for the answer.
-    pub fn begin(&self, command: &str) -> u64 {
+    pub(crate) fn begin(&self, command: &str) -> u64 {
         let number = self.next.get();
         self.next.set(number + 1);
         write_whole(&self.folder.join(format!("cmd.{number}")), command);
@@ -45,12 +45,12 @@ impl Shell {
     }
 
     /// The answer, if there is one yet.
-    pub fn answer(&self, number: u64) -> Option<String> {
+    pub(crate) fn answer(&self, number: u64) -> Option<String> {
         fs::read_to_string(self.folder.join(format!("out.{number}"))).ok()
     }
 
     /// Sends a command and returns the answer.
-    pub fn ask(&self, command: &str) -> String {
+    pub(crate) fn ask(&self, command: &str) -> String {
         let number = self.begin(command);
         let mut answer = None;
         eventually(command, || {
@@ -61,14 +61,14 @@ impl Shell {
     }
 
     /// Runs each command and asserts that it succeeds.
-    pub fn all(&self, commands: &[&str]) {
+    pub(crate) fn all(&self, commands: &[&str]) {
         for command in commands {
             assert_eq!(self.ask(command), "", "{command}");
         }
     }
 
     /// Marks a command that crashed the node as answered, so that a restart does not repeat it.
-    pub fn forget(&self, number: u64) {
+    pub(crate) fn forget(&self, number: u64) {
         assert_eq!(self.answer(number), None);
         write_whole(&self.folder.join(format!("out.{number}")), "died");
     }
@@ -81,7 +81,7 @@ fn write_whole(path: &Path, text: &str) {
 }
 
 /// Runs the node's side. Files from `open` stay open between commands, keyed by name.
-pub fn serve() -> ExitCode {
+pub(crate) fn serve() -> ExitCode {
     let mut number = (0..)
         .find(|number| !Path::new(&format!("../out.{number}")).exists())
         .unwrap();

@@ -16,26 +16,26 @@ use cluster::{
 };
 
 /// A test and its name.
-pub type Test = (&'static str, fn());
+pub(crate) type Test = (&'static str, fn());
 
 /// This binary.
-pub const OWN: &str = "/proc/self/exe";
+pub(crate) const OWN: &str = "/proc/self/exe";
 
 /// Where the nodes of the tests listen.
-pub const PORT: u16 = 7000;
+pub(crate) const PORT: u16 = 7000;
 
 /// A generous timeout, reached only if the awaited event never happens.
-pub const LIMIT: Duration = Duration::from_secs(30);
+pub(crate) const LIMIT: Duration = Duration::from_secs(30);
 
 /// Does nothing until killed.
-pub fn park() -> ! {
+pub(crate) fn park() -> ! {
     loop {
         thread::park();
     }
 }
 
 /// Waits until something is true.
-pub fn eventually(what: &str, mut is_true: impl FnMut() -> bool) {
+pub(crate) fn eventually(what: &str, mut is_true: impl FnMut() -> bool) {
     let deadline = Instant::now() + LIMIT;
     while !is_true() {
         assert!(Instant::now() < deadline, "timed out waiting until: {what}");
@@ -44,7 +44,7 @@ pub fn eventually(what: &str, mut is_true: impl FnMut() -> bool) {
 }
 
 /// The result of starting a test cluster, with its exit reports and folder.
-pub struct Started {
+pub(crate) struct Started {
     pub cluster: Result<Cluster, ClusterError>,
     pub exits: Receiver<NodeExit>,
     pub folder: tempfile::TempDir,
@@ -52,7 +52,7 @@ pub struct Started {
 
 impl Started {
     /// Nodes that all run one of the test programs.
-    pub fn new(mode: Mode, nodes: &[&str], program: &[&str], readiness: &Readiness) -> Self {
+    pub(crate) fn new(mode: Mode, nodes: &[&str], program: &[&str], readiness: &Readiness) -> Self {
         let command = |address: Ipv4Addr| {
             let args = program.iter().map(|arg| match *arg {
                 "ADDRESS" => address.to_string().into(),
@@ -65,7 +65,7 @@ impl Started {
     }
 
     /// Nodes of a sandbox that echo on TCP, on a network of this kind.
-    pub fn on(network: NetworkSpec, nodes: &[&str]) -> Self {
+    pub(crate) fn on(network: NetworkSpec, nodes: &[&str]) -> Self {
         let port = PORT.to_string();
         let command = |address: Ipv4Addr| {
             let address = address.to_string();
@@ -85,7 +85,7 @@ impl Started {
     }
 
     /// Nodes under the relay that echo on TCP, and all bind the same port on every address.
-    pub fn relayed(nodes: &[&str]) -> Self {
+    pub(crate) fn relayed(nodes: &[&str]) -> Self {
         let port = PORT.to_string();
         let command = |_| NodeCommand::own(args(&["program", "echo", "0.0.0.0", &port]));
         let (network, mut options) = (NetworkSpec::default(), ClusterOptions::default());
@@ -104,7 +104,7 @@ impl Started {
     }
 
     /// Nodes that all run one of the test programs, with disks that can fail.
-    pub fn on_disks(
+    pub(crate) fn on_disks(
         mode: Mode,
         nodes: &[&str],
         program: &[&str],
@@ -121,7 +121,7 @@ impl Started {
     }
 
     /// Nodes that run any command, ready within a limit.
-    pub fn with(
+    pub(crate) fn with(
         mode: Mode,
         nodes: &[&str],
         command: impl Fn(Ipv4Addr) -> NodeCommand,
@@ -194,7 +194,7 @@ impl Started {
     }
 
     /// Nodes that echo on TCP.
-    pub fn echo(mode: Mode, nodes: &[&str]) -> Self {
+    pub(crate) fn echo(mode: Mode, nodes: &[&str]) -> Self {
         let port = PORT.to_string();
         Self::new(
             mode,
@@ -204,28 +204,28 @@ impl Started {
         )
     }
 
-    pub fn cluster(&self) -> &Cluster {
+    pub(crate) fn cluster(&self) -> &Cluster {
         self.cluster
             .as_ref()
             .unwrap_or_else(|error| panic!("{error}"))
     }
 
     /// The error of a cluster that did not start.
-    pub fn error(&self) -> String {
+    pub(crate) fn error(&self) -> String {
         self.cluster.as_ref().err().unwrap().to_string()
     }
 
-    pub fn log(&self, node: &str, stream: &str) -> PathBuf {
+    pub(crate) fn log(&self, node: &str, stream: &str) -> PathBuf {
         self.folder.path().join(node).join(format!("{stream}.log"))
     }
 
-    pub fn output(&self, node: &str) -> String {
+    pub(crate) fn output(&self, node: &str) -> String {
         fs::read_to_string(self.log(node, "stdout")).unwrap()
     }
 }
 
 /// The network interfaces that this process sees, in order.
-pub fn interfaces() -> Vec<String> {
+pub(crate) fn interfaces() -> Vec<String> {
     let text = fs::read_to_string("/proc/self/net/dev").unwrap();
     let names = text.lines().filter_map(|line| line.split_once(':'));
     let mut names: Vec<String> = names.map(|(name, _)| name.trim().to_owned()).collect();
@@ -235,7 +235,7 @@ pub fn interfaces() -> Vec<String> {
 
 /// A process, identified by pid and start time because pids are reused.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct ProcessStat {
+pub(crate) struct ProcessStat {
     pub pid: i32,
     pub parent: i32,
     pub state: String,
@@ -243,7 +243,7 @@ pub struct ProcessStat {
 }
 
 impl ProcessStat {
-    pub fn of(pid: i32) -> Option<Self> {
+    pub(crate) fn of(pid: i32) -> Option<Self> {
         let stat = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
         let fields: Vec<&str> = stat.rsplit_once(')')?.1.split_ascii_whitespace().collect();
         Some(Self {
@@ -255,20 +255,20 @@ impl ProcessStat {
     }
 
     /// Whether this process is still alive, and its pid not reused.
-    pub fn is_alive(&self) -> bool {
+    pub(crate) fn is_alive(&self) -> bool {
         Self::of(self.pid).is_some_and(|now| now.start_time == self.start_time && now.state != "Z")
     }
 }
 
 /// Every process that this one can see.
-pub fn all_processes() -> Vec<ProcessStat> {
+pub(crate) fn all_processes() -> Vec<ProcessStat> {
     let names = fs::read_dir("/proc").unwrap();
     let pids = names.filter_map(|name| name.ok()?.file_name().to_str()?.parse().ok());
     pids.filter_map(ProcessStat::of).collect()
 }
 
 /// A process and everything below it.
-pub fn tree_of(root: i32) -> Vec<ProcessStat> {
+pub(crate) fn tree_of(root: i32) -> Vec<ProcessStat> {
     let all = all_processes();
     let mut tree: Vec<ProcessStat> = all
         .iter()
@@ -285,7 +285,7 @@ pub fn tree_of(root: i32) -> Vec<ProcessStat> {
 }
 
 /// The states that evidence gives for pids.
-pub fn states(evidence: &histories::Value) -> Vec<(i64, String)> {
+pub(crate) fn states(evidence: &histories::Value) -> Vec<(i64, String)> {
     let of = |entry: &histories::Value| {
         let pid = entry.get("pid").unwrap().as_int().unwrap();
         (
@@ -297,36 +297,36 @@ pub fn states(evidence: &histories::Value) -> Vec<(i64, String)> {
 }
 
 /// The pids that evidence of a kill says are gone.
-pub fn gone(evidence: &histories::Value) -> Vec<i64> {
+pub(crate) fn gone(evidence: &histories::Value) -> Vec<i64> {
     let pids = evidence.get("gone").unwrap().as_list().unwrap();
     pids.iter().map(|pid| pid.as_int().unwrap()).collect()
 }
 
 /// Length of a file.
-pub fn length(path: &Path) -> u64 {
+pub(crate) fn length(path: &Path) -> u64 {
     fs::metadata(path).unwrap().len()
 }
 
 /// Runs `part` and returns success unless it panics.
-pub fn succeed(part: impl FnOnce()) -> ExitCode {
+pub(crate) fn succeed(part: impl FnOnce()) -> ExitCode {
     part();
     ExitCode::SUCCESS
 }
 
 /// Arguments for this binary.
-pub fn args(args: &[&str]) -> Vec<OsString> {
+pub(crate) fn args(args: &[&str]) -> Vec<OsString> {
     args.iter().map(OsString::from).collect()
 }
 
 /// A command that runs this binary.
-pub fn own_command(args: &[&str]) -> process::Command {
+pub(crate) fn own_command(args: &[&str]) -> process::Command {
     let mut command = process::Command::new(env::current_exe().unwrap());
     command.args(args);
     command
 }
 
 /// Returns the cgroups of runs started by the process `maker`.
-pub fn cgroups(maker: u32) -> Vec<PathBuf> {
+pub(crate) fn cgroups(maker: u32) -> Vec<PathBuf> {
     let begin = format!("whitewater-{maker}-");
     let mut found = Vec::new();
     let mut folders = vec![(PathBuf::from("/sys/fs/cgroup"), 0)];
@@ -349,7 +349,7 @@ pub fn cgroups(maker: u32) -> Vec<PathBuf> {
 }
 
 /// Whether this is the process that removes cgroups when all others are gone.
-pub fn is_janitor(seen: &ProcessStat) -> bool {
+pub(crate) fn is_janitor(seen: &ProcessStat) -> bool {
     let line = fs::read(format!("/proc/{}/cmdline", seen.pid)).unwrap_or_default();
     line.split(|byte| *byte == 0).any(|arg| arg == b"janitor")
 }

@@ -9,7 +9,7 @@ use cluster::{Program, ProgramSpec, Sandbox, hidden, trace};
 
 use crate::support::{args, own_command, succeed};
 
-pub fn run(part: &[&str]) -> ExitCode {
+pub(crate) fn run(part: &[&str]) -> ExitCode {
     succeed(|| match part {
         ["command", file] => {
             trace::init(false);
@@ -34,7 +34,7 @@ fn print_what_a_node_sees() {
     assert_eq!(io::read_to_string(pipes.stderr).unwrap(), "");
 }
 
-pub fn stages() {
+pub(crate) fn stages() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("trace.log");
     let run = |filter: &str| {
@@ -58,7 +58,7 @@ pub fn stages() {
     }
 }
 
-pub fn agent() {
+pub(crate) fn agent() {
     let folder = tempfile::tempdir().unwrap();
     let mut command = own_command(&[hidden::SUBCOMMAND, "agent"]);
     command.arg(folder.path().join("agent"));

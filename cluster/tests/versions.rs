@@ -13,7 +13,7 @@ use crate::support::{Started, args};
 
 /// A node runs the chosen version from its next start on, and other nodes are unaffected. The
 /// versions are two test programs, distinguished by their command lines in /proc.
-pub fn check_chosen_version(mode: Mode) {
+pub(crate) fn check_chosen_version(mode: Mode) {
     let mut started = Started::new(mode, &["n1", "n2"], &["park"], &Readiness::Started);
     let (sender, starts) = channel();
     let sender = Mutex::new(sender);

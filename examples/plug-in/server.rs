@@ -9,7 +9,7 @@ use std::thread;
 type Stacks = Mutex<HashMap<String, Vec<String>>>;
 
 /// Answers the lines `push KEY NUMBER` and `pop KEY nil`.
-pub fn serve(address: &str) -> io::Result<()> {
+pub(crate) fn serve(address: &str) -> io::Result<()> {
     let (listener, stacks) = (TcpListener::bind(address)?, &Stacks::default());
     thread::scope(|scope| {
         loop {

@@ -71,7 +71,7 @@ pub(crate) struct Choices {
 
 impl Aim<'_> {
     /// Returns the name and value of the field that selects the targets.
-    pub fn choice(&self) -> (&'static str, String) {
+    pub(crate) fn choice(&self) -> (&'static str, String) {
         match self {
             Aim::Nodes(role) => ("target", role.to_string()),
             Aim::Packets(scope) => scope.choice(),
@@ -80,18 +80,18 @@ impl Aim<'_> {
     }
 
     /// Returns whether the targets are a majority of the nodes.
-    pub fn is_majority(&self) -> bool {
+    pub(crate) fn is_majority(&self) -> bool {
         matches!(self, Aim::Nodes(role) if role.is_majority())
     }
 
     /// Resolves the targets from the order of preference and the current leader. The result has no
     /// targets if the cluster is too small for the fault.
-    pub fn resolve(&self, order: &[Name], leader: Option<&str>) -> Prepared {
+    pub(crate) fn resolve(&self, order: &[Name], leader: Option<&str>) -> Prepared {
         self.resolve_among(order, leader, &Surroundings::default())
     }
 
     /// Like `resolve`, for a group that has others around it.
-    pub fn resolve_among(
+    pub(crate) fn resolve_among(
         &self,
         order: &[Name],
         leader: Option<&str>,

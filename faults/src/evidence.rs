@@ -22,7 +22,6 @@ use crate::target::{Arming, FileAccess, FileOperation, Name, Part};
 /// The recorded parameters of a fault, with the choices that were made when it began.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Parameters {
     /// The shape of a partition.
     #[serde(deserialize_with = "histories::or_default")]
@@ -35,11 +34,11 @@ pub struct Parameters {
     #[serde(deserialize_with = "histories::or_default")]
     pub operation: Option<FileOperation>,
     /// Whether a change of members kept its nodes as learners.
-    pub learner: bool,
+    pub(crate) learner: bool,
     /// The one program of each node that it hit. The nodes ran on.
     pub program: Option<Name>,
     /// The failpoint that it armed, unless it left the choice to the run.
-    pub point: Option<String>,
+    pub(crate) point: Option<String>,
     /// The groups at the other end of its links, if not all were.
     pub with: Vec<Name>,
     /// Whether a partition isolated a whole group.
@@ -125,14 +124,13 @@ pub fn empties_nodes(fault: &FaultSpan) -> bool {
 
 /// What a disk rule did to one node, reported when the rule is lifted.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
-#[non_exhaustive]
 pub struct DiskHits {
     /// The number of operations that it affected.
     pub hits: u64,
     /// The kind of operation at which it crashed the node, if it did.
     pub at: Option<FileAccess>,
     /// What was lost, if it cut the power.
-    pub crash: Option<Losses>,
+    pub(crate) crash: Option<Losses>,
 }
 
 impl DiskHits {
@@ -144,7 +142,6 @@ impl DiskHits {
 
 /// What a failpoint did on one node, reported when it is disarmed.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct FailpointHit {
     /// The point's name.
     pub point: String,
@@ -154,7 +151,7 @@ pub struct FailpointHit {
     pub crashed: bool,
     /// How often it was passed while armed, if its library counts that.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub passes: Option<u64>,
+    pub(crate) passes: Option<u64>,
 }
 
 impl FailpointHit {

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use histories::{Fault, FaultPhase, Value, to_value};
 
-pub use ledger::{Ledger, LedgerError, open_undos};
+pub use ledger::Ledger;
 
 use crate::aim::{Group, Prepared};
 use crate::kinds::common::{Effect, FaultKind, Holds, Site};
@@ -157,6 +157,7 @@ impl Injector {
         self.inject_while(id, target, &mut |_| Duration::MAX)
     }
 
+    /// Like [`Injector::inject`], and calls `meanwhile` while the fault waits.
     pub fn inject_while(
         &mut self,
         id: u64,
@@ -176,10 +177,6 @@ impl Injector {
     /// Runs the next step of a repeating fault, such as a crash loop.
     ///
     /// Returns an `Error` event on failure, and `None` on success or if the fault is not active.
-    pub fn beat(&mut self, id: u64, target: &dyn Target) -> Option<Fault> {
-        self.beat_while(id, target, &mut |_| Duration::MAX)
-    }
-
     pub fn beat_while(
         &mut self,
         id: u64,
@@ -210,6 +207,7 @@ impl Injector {
         self.heal_while(id, target, &mut |_| Duration::MAX)
     }
 
+    /// Like [`Injector::heal`], and calls `meanwhile` while the fault waits.
     pub fn heal_while(
         &mut self,
         id: u64,
@@ -347,11 +345,6 @@ impl Injector {
             };
             active.prepared.targets.iter().any(has_fired)
         })
-    }
-
-    /// Returns the ledger of pending undos.
-    pub fn ledger(&self) -> &Ledger {
-        &self.ledger
     }
 }
 

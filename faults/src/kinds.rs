@@ -50,7 +50,8 @@ mod upgrade;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantArray};
 
-pub use common::{Family, FaultError, Processes, Profile, Undo};
+pub(crate) use common::Undo;
+pub use common::{Family, FaultError, Processes, Profile};
 pub use crash_point::{CrashKind, Moment, Point};
 pub use failpoint::FailpointAction;
 
@@ -79,6 +80,7 @@ macro_rules! kinds {
         #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
         #[serde(tag = "fault", rename_all = "kebab-case")]
         #[non_exhaustive]
+        #[allow(missing_docs, reason = "each has the documentation of its type")]
         pub enum Action { $($kind($kind)),+ }
 
         impl Action {

@@ -5,9 +5,9 @@
 /// Perhaps only one node has a log that can win. Another may time out first, and so make it start
 /// its timer anew. That happens in half of the rounds with two nodes, and in two thirds with three.
 /// With this many timeouts, fewer than one election in 10,000 takes longer.
-pub const ELECTIONS_PER_NODE: u64 = 10;
+const ELECTIONS_PER_NODE: u64 = 10;
 /// The least limit. With short timeouts, a busy machine spoils many elections in a row.
-pub const LIMIT_MIN_MS: u64 = 10_000;
+const LIMIT_MIN_MS: u64 = 10_000;
 /// TCP and most libraries double their wait after each failed attempt to reach a peer. So they may
 /// need as long to reconnect as the peer was away, up to this long.
 pub const BACK_OFF_MAX_MS: u64 = 120_000;

@@ -5,11 +5,11 @@
 #[error("{}", basics::Error::from(self.clone()))]
 pub struct UnknownName {
     /// The category of the name, such as `fault`, `target` or `shape`.
-    pub what: &'static str,
+    pub(crate) what: &'static str,
     /// The name as it was given.
-    pub name: String,
+    pub(crate) name: String,
     /// All valid names.
-    pub known: Vec<&'static str>,
+    pub(crate) known: Vec<&'static str>,
 }
 
 impl From<UnknownName> for basics::Error {

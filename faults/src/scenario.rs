@@ -32,7 +32,7 @@ use std::ops::RangeInclusive;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantArray};
 
-pub use combination::{Combination, Product, Traits};
+pub use combination::{Combination, Traits};
 pub use commands::Offer;
 pub use custom::{Mistake, ScenarioFile};
 pub use draw::{Scene, Staging};

@@ -26,7 +26,7 @@ use serde::{Deserialize, Serialize};
 
 pub use agenda::{Agenda, Next};
 pub(crate) use alias::Alias;
-pub use condition::{Condition, UnknownCondition};
+pub use condition::Condition;
 pub(crate) use draw::FAULTS_MAX;
 pub use draw::{Draw, DrawError, Rhythm};
 use entry::Entry;
@@ -157,14 +157,9 @@ impl Schedule {
     }
 
     /// Completes a handwritten schedule. Assigns missing IDs by position, and appends the nodes
-    /// that an entry omits in a seeded random order. Existing values are kept.
-    pub fn complete(&mut self, seed: u64, nodes: &[Name]) {
-        self.complete_in(seed, &Group::only(nodes));
-    }
-
-    /// Like [`complete`](Self::complete), and gives each fault its group: that of the first node
-    /// that it names, or else the main one.
-    pub fn complete_in(&mut self, seed: u64, groups: &[Group]) {
+    /// that an entry omits in a seeded random order. Existing values are kept. A fault gets the group of
+    /// the first node that it names, or else the main one.
+    pub fn complete(&mut self, seed: u64, groups: &[Group]) {
         for (number, planned) in (1..).zip(&mut self.faults) {
             if planned.id == 0 {
                 planned.id = number;
@@ -185,15 +180,7 @@ impl Schedule {
     ///
     /// # Errors
     /// Returns every problem, each with its entry and field.
-    pub fn validate(&self, nodes: &[Name], duration_ms: u64) -> Result<(), ScheduleError> {
-        self.validate_in(&Group::only(nodes), duration_ms)
-    }
-
-    /// Like [`validate`](Self::validate), for a cluster of groups.
-    ///
-    /// # Errors
-    /// Returns every problem, each with its entry and field.
-    pub fn validate_in(&self, groups: &[Group], duration_ms: u64) -> Result<(), ScheduleError> {
+    pub fn validate(&self, groups: &[Group], duration_ms: u64) -> Result<(), ScheduleError> {
         let nodes = &Vec::from_iter(groups.iter().flat_map(|it| it.nodes.clone()));
         let mut problems = Vec::new();
         let mut ids = BTreeSet::new();

@@ -73,7 +73,7 @@ const VECTOR: (u8, &str) = (b']', "the `]` of the vector");
 const BRACE: (u8, &str) = (b'}', "the `}` of the map or set");
 
 impl<'a> Reader<'a> {
-    pub fn new(text: &'a str) -> Self {
+    pub(crate) fn new(text: &'a str) -> Self {
         Reader {
             scanner: Scanner::new(text),
             depth: 0,
@@ -83,7 +83,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Creates a reader that tolerates [`SyntaxDeviations`].
-    pub fn lenient(text: &'a str) -> Self {
+    pub(crate) fn lenient(text: &'a str) -> Self {
         Reader {
             scanner: Scanner::lenient(text),
             ..Reader::new(text)
@@ -91,28 +91,28 @@ impl<'a> Reader<'a> {
     }
 
     /// Returns the syntax deviations seen so far.
-    pub fn deviations(&self) -> SyntaxDeviations {
+    pub(crate) fn deviations(&self) -> SyntaxDeviations {
         self.scanner.deviations()
     }
 
     /// Returns the current byte offset.
-    pub fn offset(&self) -> usize {
+    pub(crate) fn offset(&self) -> usize {
         self.scanner.offset()
     }
 
     /// Builds a syntax error at the current offset.
-    pub fn error(&self, expected: &str) -> SyntaxError {
+    pub(crate) fn error(&self, expected: &str) -> SyntaxError {
         self.scanner.error(expected)
     }
 
     /// Returns true if only whitespace, comments and discarded values remain.
-    pub fn at_end(&mut self) -> Result<bool, SyntaxError> {
+    pub(crate) fn at_end(&mut self) -> Result<bool, SyntaxError> {
         self.skip()?;
         Ok(self.scanner.peek().is_none())
     }
 
     /// Skips whitespace, tags and metadata, and returns the next byte without consuming it.
-    pub fn peek(&mut self) -> Result<Option<u8>, SyntaxError> {
+    pub(crate) fn peek(&mut self) -> Result<Option<u8>, SyntaxError> {
         self.skip()?;
         while self.prefix()? {
             self.skip()?;
@@ -121,17 +121,17 @@ impl<'a> Reader<'a> {
     }
 
     /// Consumes the opening bracket that [`Reader::peek`] found.
-    pub fn open(&mut self) {
+    pub(crate) fn open(&mut self) {
         self.scanner.take_char();
     }
 
     /// Consumes the closing delimiter `byte` if it is next.
-    pub fn take(&mut self, byte: u8) -> bool {
+    pub(crate) fn take(&mut self, byte: u8) -> bool {
         self.scanner.take(byte)
     }
 
     /// Parses a map. Calls `entry` with each key, whether its value is a keyword, and the value.
-    pub fn map(&mut self, entry: impl FnMut(Value, bool, Value)) -> Result<(), SyntaxError> {
+    pub(crate) fn map(&mut self, entry: impl FnMut(Value, bool, Value)) -> Result<(), SyntaxError> {
         if self.peek()? != Some(b'{') {
             return Err(self.error("a map, `{`"));
         }
@@ -140,7 +140,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Parses the next value.
-    pub fn value(&mut self) -> Result<Value, SyntaxError> {
+    pub(crate) fn value(&mut self) -> Result<Value, SyntaxError> {
         self.depth += 1;
         if self.depth > DEPTH_MAX {
             return Err(self.error(&format!("at most {DEPTH_MAX} levels of nesting")));
@@ -161,7 +161,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Parses the value of an operation, and sets its marks.
-    pub fn marked_value(&mut self) -> Result<Value, SyntaxError> {
+    pub(crate) fn marked_value(&mut self) -> Result<Value, SyntaxError> {
         self.seen = Marks::default();
         let value = self.value()?;
         self.marks = self.seen;

@@ -44,7 +44,6 @@ pub(crate) const COLLECTED: &str = "collected";
 
 /// What a line of a log is.
 #[derive(Debug)]
-#[non_exhaustive]
 pub enum Line {
     /// It has the fields that the caller looks for.
     Wanted(Entry),
@@ -103,7 +102,7 @@ impl Reader {
     }
 
     /// Returns true if the last line lacks its end.
-    pub fn is_within_line(&self) -> bool {
+    pub(crate) fn is_within_line(&self) -> bool {
         !self.pieces.is_empty()
     }
 }

@@ -32,7 +32,7 @@ use crate::position::{Annotation, Position};
 use crate::value::Value;
 
 /// The maximum number of events in a history.
-pub const EVENTS_MAX: usize = u32::MAX as usize - 1;
+pub(crate) const EVENTS_MAX: usize = u32::MAX as usize - 1;
 
 /// Caps one reservation, because an estimate from the start of a file can be wrong.
 const RESERVED_EVENTS_MAX: usize = 1 << 24;
@@ -144,11 +144,6 @@ impl Events {
         }
     }
 
-    /// Returns the first event.
-    pub fn first(&self) -> Option<Event> {
-        (!self.is_empty()).then(|| self.get(0))
-    }
-
     /// Returns the last event.
     pub fn last(&self) -> Option<Event> {
         self.len().checked_sub(1).map(|last| self.get(last))
@@ -168,7 +163,7 @@ impl Events {
     }
 
     /// Returns the positions of the nemesis events, in order.
-    pub fn nemesis_positions(&self) -> &[u32] {
+    pub(crate) fn nemesis_positions(&self) -> &[u32] {
         &self.nemesis
     }
 
@@ -209,7 +204,7 @@ impl Events {
     }
 
     /// Returns the path of the event at `position`.
-    pub fn path(&self, position: usize) -> &[Symbol] {
+    pub(crate) fn path(&self, position: usize) -> &[Symbol] {
         let found = self
             .paths
             .binary_search_by_key(&position, |(at, _)| *at as usize);

@@ -33,7 +33,8 @@ use window::Window;
 
 pub use binary::{CHUNK_EVENTS_MAX, write_binary};
 pub use error::{ReadError, ReadErrorKind};
-pub use jsonl::{VERSION, write_jsonl};
+pub(crate) use jsonl::VERSION;
+pub use jsonl::write_jsonl;
 pub use parts::Parts;
 pub use tail::Tail;
 pub use write::{CannotExpress, WriteError, compare, left_out, write};
@@ -42,7 +43,7 @@ use crate::history::History;
 
 /// The longest history that is read from a pipe or in a foreign format, in bytes. Files that
 /// Whitewater wrote have no limit; see [`Parts`].
-pub const HISTORY_BYTES_MAX: u64 = 4 << 30;
+pub(crate) const HISTORY_BYTES_MAX: u64 = 4 << 30;
 
 /// Format detection searches this many lines of a log for an operation.
 const DETECTION_LINES_MAX: usize = 100_000;

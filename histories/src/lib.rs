@@ -45,25 +45,21 @@ pub use operations::Operations;
 pub use value::Value;
 
 // For Whitewater's other crates.
-pub use {
-    event::{Event, EventType, Process},
-    events::{EVENTS_MAX, Events, Iter, List, Packed, Symbol},
-    fault::{Fault, FaultPhase, NotAFault},
-    formats::{
-        CHUNK_EVENTS_MAX, CannotExpress, Encoding, HISTORY_BYTES_MAX, Parts, ReadErrorKind, Tail,
-        UnknownFormat, VERSION, WriteError, compare, detect, left_out, open, write, write_binary,
-        write_jsonl,
-    },
-    history::{FailedCas, Header, RunInfo},
-    kafka::{REBALANCE_LOG, SEEK_TO_BEGINNING},
-    operations::{OperationIter, PackedOperation, Place, Turn, Turns},
-    position::Position,
-    recorder::{
-        CHUNK_LINGER_MS_MAX, Completion, Invocation, Observer, QUEUE_EVENTS_MAX,
-        RECORDED_CHUNK_EVENTS_MAX, RecordError, Recorded, Recorder,
-    },
-    spans::FaultSpan,
-    tuples::{NotTuples, Tuples},
-    typed::{from_value, or_default, to_value},
-    validate::{At, Contradiction, Inconsistency},
+pub use event::{Event, EventType, Process};
+pub use events::{Events, Iter, List, Packed, Symbol};
+pub use fault::{Fault, FaultPhase};
+pub use formats::{
+    CHUNK_EVENTS_MAX, CannotExpress, Encoding, Parts, ReadErrorKind, Tail, WriteError, compare,
+    detect, left_out, open, write, write_binary, write_jsonl,
 };
+pub use history::{FailedCas, Header, RunInfo};
+pub use kafka::{REBALANCE_LOG, SEEK_TO_BEGINNING};
+pub use operations::{OperationIter, PackedOperation, Place, Turn, Turns};
+pub use position::Position;
+pub use recorder::{
+    Completion, Invocation, Observer, RECORDED_CHUNK_EVENTS_MAX, RecordError, Recorded, Recorder,
+};
+pub use spans::FaultSpan;
+pub use tuples::{NotTuples, Tuples};
+pub use typed::{from_value, or_default, to_value};
+pub use validate::{At, Contradiction, Inconsistency};

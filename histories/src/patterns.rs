@@ -38,17 +38,22 @@ struct Node {
 }
 
 impl<T> Patterns<T> {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let (root, meanings) = Default::default();
         Patterns { root, meanings }
     }
 
-    pub fn is_full(&self) -> bool {
+    pub(crate) fn is_full(&self) -> bool {
         self.meanings.len() == PATTERNS_MAX
     }
 
     /// Adds a line with holes at these places, which are in order. Returns `None` if two overlap.
-    pub fn add(&mut self, line: &str, holes: Vec<(Range<usize>, Hole)>, meaning: T) -> Option<()> {
+    pub(crate) fn add(
+        &mut self,
+        line: &str,
+        holes: Vec<(Range<usize>, Hole)>,
+        meaning: T,
+    ) -> Option<()> {
         let (mut node, mut end) = (&mut self.root, 0);
         for (place, hole) in holes {
             let (before, branches) = (line.get(end..place.start)?, &mut node.branches);
@@ -68,7 +73,7 @@ impl<T> Patterns<T> {
     }
 
     /// Returns the number of a pattern that fits, and leaves what its holes hold in `words`.
-    pub fn find<'l>(&self, line: &'l str, words: &mut Vec<&'l str>) -> Option<usize> {
+    pub(crate) fn find<'l>(&self, line: &'l str, words: &mut Vec<&'l str>) -> Option<usize> {
         words.clear();
         self.root.find(line, words)
     }

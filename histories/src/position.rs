@@ -44,7 +44,7 @@ impl From<Position> for Annotation {
 impl Annotation {
     /// Returns bit flags for the fields that are set.
     #[inline]
-    pub fn parts(self) -> u8 {
+    pub(crate) fn parts(self) -> u8 {
         let flag = |is_set: bool, bit: u8| if is_set { bit } else { 0 };
         flag(self.position.change.is_some(), CHANGE)
             | flag(self.position.as_of.is_some(), AS_OF)
@@ -53,7 +53,7 @@ impl Annotation {
     }
 
     /// Rebuilds an annotation from its flags. Returns `None` if `parts` is zero or has unknown bits.
-    pub fn from_parts(parts: u8, change: u64, as_of: u64) -> Option<Self> {
+    pub(crate) fn from_parts(parts: u8, change: u64, as_of: u64) -> Option<Self> {
         let known = CHANGE | AS_OF | STALE | FINAL;
         (parts != 0 && parts & !known == 0).then(|| Annotation {
             position: Position {

@@ -21,7 +21,7 @@ use crate::position::Position;
 use crate::value::Value;
 
 /// The capacity of the writer's queue. Recording blocks while the queue is full.
-pub const QUEUE_EVENTS_MAX: usize = 4096;
+pub(crate) const QUEUE_EVENTS_MAX: usize = 4096;
 
 /// The writer flushes a batch of this size even if more events are queued.
 const BATCH_BYTES_MAX: usize = 64 * 1024;
@@ -31,7 +31,7 @@ const BATCH_BYTES_MAX: usize = 64 * 1024;
 pub const RECORDED_CHUNK_EVENTS_MAX: usize = 4096;
 
 /// The longest time that an event waits for its chunk to fill, in milliseconds.
-pub const CHUNK_LINGER_MS_MAX: u64 = 50;
+pub(crate) const CHUNK_LINGER_MS_MAX: u64 = 50;
 
 /// The writer's polling interval.
 const LINGER: Duration = Duration::from_millis(1);

@@ -18,7 +18,7 @@ pub(crate) struct SyntaxError {
 
 impl SyntaxError {
     /// Returns true if the text ended too early, so that more input could fix the error.
-    pub fn cut_off(&self) -> bool {
+    pub(crate) fn cut_off(&self) -> bool {
         self.found.is_none()
     }
 }
@@ -43,7 +43,7 @@ pub(crate) struct SyntaxDeviations {
 
 impl SyntaxDeviations {
     /// Returns the union of both sets of deviations.
-    pub fn and(self, other: Self) -> Self {
+    pub(crate) fn and(self, other: Self) -> Self {
         SyntaxDeviations {
             trailing_comma: self.trailing_comma || other.trailing_comma,
             comment: self.comment || other.comment,
@@ -51,7 +51,7 @@ impl SyntaxDeviations {
     }
 
     /// Returns a note for each deviation seen.
-    pub fn notes(self) -> impl Iterator<Item = String> {
+    pub(crate) fn notes(self) -> impl Iterator<Item = String> {
         let notes = [
             (self.trailing_comma, "extra commas are ignored"),
             (
@@ -74,7 +74,7 @@ pub(crate) struct Scanner<'a> {
 }
 
 impl<'a> Scanner<'a> {
-    pub fn new(text: &'a str) -> Self {
+    pub(crate) fn new(text: &'a str) -> Self {
         Scanner {
             text,
             at: 0,
@@ -83,7 +83,7 @@ impl<'a> Scanner<'a> {
     }
 
     /// Creates a scanner that tolerates [`SyntaxDeviations`].
-    pub fn lenient(text: &'a str) -> Self {
+    pub(crate) fn lenient(text: &'a str) -> Self {
         Scanner {
             deviations: Some(SyntaxDeviations::default()),
             ..Scanner::new(text)
@@ -91,17 +91,17 @@ impl<'a> Scanner<'a> {
     }
 
     /// Returns whether it tolerates deviations.
-    pub fn is_lenient(&self) -> bool {
+    pub(crate) fn is_lenient(&self) -> bool {
         self.deviations.is_some()
     }
 
     /// Returns the syntax deviations seen so far.
-    pub fn deviations(&self) -> SyntaxDeviations {
+    pub(crate) fn deviations(&self) -> SyntaxDeviations {
         self.deviations.unwrap_or_default()
     }
 
     /// In lenient mode, skips a `#` comment if one is next.
-    pub fn take_hash_comment(&mut self) -> bool {
+    pub(crate) fn take_hash_comment(&mut self) -> bool {
         let follows = |word: &&str| {
             (1..)
                 .zip(word.bytes())
@@ -122,7 +122,7 @@ impl<'a> Scanner<'a> {
     }
 
     /// In lenient mode, skips a redundant comma if one is next.
-    pub fn skip_extra_comma(&mut self) {
+    pub(crate) fn skip_extra_comma(&mut self) {
         if let Some(deviations) = &mut self.deviations
             && self.text.as_bytes().get(self.at) == Some(&b',')
         {
@@ -132,7 +132,7 @@ impl<'a> Scanner<'a> {
     }
 
     /// In lenient mode, consumes `close` if it is next. Call this after a comma.
-    pub fn take_after_comma(&mut self, close: u8) -> bool {
+    pub(crate) fn take_after_comma(&mut self, close: u8) -> bool {
         let is_next = self.peek() == Some(close);
         match &mut self.deviations {
             Some(deviations) if is_next => deviations.trailing_comma = true,
@@ -142,28 +142,28 @@ impl<'a> Scanner<'a> {
     }
 
     /// Returns the current byte offset.
-    pub fn offset(&self) -> usize {
+    pub(crate) fn offset(&self) -> usize {
         self.at
     }
 
-    pub fn peek(&self) -> Option<u8> {
+    pub(crate) fn peek(&self) -> Option<u8> {
         self.peek_ahead(0)
     }
 
     /// Returns the byte `distance` bytes after the next one.
-    pub fn peek_ahead(&self, distance: usize) -> Option<u8> {
+    pub(crate) fn peek_ahead(&self, distance: usize) -> Option<u8> {
         self.text.as_bytes().get(self.at + distance).copied()
     }
 
     /// Consumes `byte`, which must be ASCII, if it is next.
-    pub fn take(&mut self, byte: u8) -> bool {
+    pub(crate) fn take(&mut self, byte: u8) -> bool {
         let next = self.peek() == Some(byte);
         self.at += usize::from(next);
         next
     }
 
     /// Consumes `word` if it is next.
-    pub fn take_word(&mut self, word: &str) -> bool {
+    pub(crate) fn take_word(&mut self, word: &str) -> bool {
         let next = self.text.as_bytes()[self.at..].starts_with(word.as_bytes());
         if next {
             self.at += word.len();
@@ -173,7 +173,7 @@ impl<'a> Scanner<'a> {
 
     /// Consumes and returns bytes while `wanted` holds. `wanted` must give the same answer for all
     /// bytes of a multi-byte character.
-    pub fn take_while(&mut self, wanted: impl Fn(u8) -> bool) -> &'a str {
+    pub(crate) fn take_while(&mut self, wanted: impl Fn(u8) -> bool) -> &'a str {
         let from = self.at;
         let bytes = self.text.as_bytes();
         while bytes.get(self.at).is_some_and(|byte| wanted(*byte)) {
@@ -182,18 +182,18 @@ impl<'a> Scanner<'a> {
         self.text.get(from..self.at).unwrap_or_default()
     }
 
-    pub fn take_char(&mut self) -> Option<char> {
+    pub(crate) fn take_char(&mut self) -> Option<char> {
         let next = self.text.get(self.at..)?.chars().next()?;
         self.at += next.len_utf8();
         Some(next)
     }
 
-    pub fn slice(&self, from: usize, to: usize) -> &'a str {
+    pub(crate) fn slice(&self, from: usize, to: usize) -> &'a str {
         self.text.get(from..to).unwrap_or_default()
     }
 
     /// Parses the four hex digits after `\u`. After a high surrogate, also parses the low one.
-    pub fn take_unicode_escape(&mut self) -> Result<char, SyntaxError> {
+    pub(crate) fn take_unicode_escape(&mut self) -> Result<char, SyntaxError> {
         let from = self.at;
         let first = self.take_hex4()?;
         let code = if (0xd800..0xdc00).contains(&first) {
@@ -222,12 +222,12 @@ impl<'a> Scanner<'a> {
     }
 
     /// Builds a syntax error at the current offset.
-    pub fn error(&self, expected: impl Into<String>) -> SyntaxError {
+    pub(crate) fn error(&self, expected: impl Into<String>) -> SyntaxError {
         self.error_at(self.at, expected)
     }
 
     /// Builds a syntax error at `offset`.
-    pub fn error_at(&self, offset: usize, expected: impl Into<String>) -> SyntaxError {
+    pub(crate) fn error_at(&self, offset: usize, expected: impl Into<String>) -> SyntaxError {
         let rest = self.text.get(offset..).unwrap_or_default();
         SyntaxError {
             offset,

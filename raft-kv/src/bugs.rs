@@ -218,17 +218,17 @@ impl Bug {
     }
 
     /// Returns a description of the mistake.
-    pub fn summary(self) -> &'static str {
+    pub(crate) fn summary(self) -> &'static str {
         self.facts().summary
     }
 
     /// Returns the conditions that trigger the bug.
-    pub fn needs(self) -> &'static str {
+    pub(crate) fn needs(self) -> &'static str {
         self.facts().needs
     }
 
     /// Returns the symptom that clients see.
-    pub fn symptom(self) -> &'static str {
+    pub(crate) fn symptom(self) -> &'static str {
         self.facts().symptom
     }
 
@@ -305,7 +305,7 @@ impl Bug {
     }
 
     /// Returns the bug with the most similar name, or an example if none is similar.
-    pub fn nearest(name: &str) -> Bug {
+    fn nearest(name: &str) -> Bug {
         let near = basics::nearest(name, Bug::ALL.map(Bug::name));
         near.and_then(|it| it.parse().ok())
             .unwrap_or(Bug::StaleRead)
@@ -358,7 +358,8 @@ impl Bugs {
     }
 
     /// The bugs that are on, in the order of [`Bug::ALL`].
-    pub fn iter(self) -> impl Iterator<Item = Bug> {
+    #[cfg(test)]
+    fn iter(self) -> impl Iterator<Item = Bug> {
         Bug::ALL.into_iter().filter(move |&bug| self.has(bug))
     }
 }

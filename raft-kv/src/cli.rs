@@ -124,7 +124,7 @@ pub fn run(args: Args) -> ExitCode {
             return ExitCode::from(2);
         }
     };
-    let Err(error) = server::serve_with(log_format, asserts, trace, settings, say);
+    let Err(error) = server::serve(log_format, asserts, trace, settings, say);
     say(&format!("raft-kv: {error}"));
     ExitCode::FAILURE
 }
@@ -187,7 +187,7 @@ fn say(line: &str) {
 }
 
 /// Returns a human-readable list of the bugs.
-pub fn list_bugs() -> String {
+fn list_bugs() -> String {
     let mut text = String::new();
     for bug in Bug::ALL {
         let found_by = bug.found_by().unwrap_or("any");

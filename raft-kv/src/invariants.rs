@@ -64,7 +64,7 @@ pub(crate) struct Invariants {
 }
 
 impl Invariants {
-    pub fn new(raft: &Raft) -> Self {
+    pub(crate) fn new(raft: &Raft) -> Self {
         let mut sdk = Sdk::open();
         // An assertion that never runs is seen only if it was declared.
         sdk.declare_sometimes(&[LEADS, DEPOSED, REPLACES, INSTALLS, RECOVERS, REFUSES]);
@@ -79,7 +79,7 @@ impl Invariants {
     }
 
     /// Compares the node with what it was at the last call.
-    pub fn observe(&mut self, raft: &Raft) {
+    pub(crate) fn observe(&mut self, raft: &Raft) {
         let (sdk, log, now) = (&mut self.sdk, raft.log(), State::of(raft));
         let before = std::mem::replace(&mut self.before, now);
         let details = || json!({ "before": before, "now": now });
@@ -116,7 +116,7 @@ impl Invariants {
     }
 
     /// Checks a message before the node handles it.
-    pub fn receiving(&mut self, raft: &Raft, message: &Message) {
+    pub(crate) fn receiving(&mut self, raft: &Raft, message: &Message) {
         let (log, Message { from, term, .. }) = (raft.log(), message);
         match &message.body {
             _ if *term < raft.term() => {}
@@ -148,7 +148,7 @@ impl Invariants {
     }
 
     /// Checks a message before the node sends it.
-    pub fn sending(&mut self, message: &Message) {
+    pub(crate) fn sending(&mut self, message: &Message) {
         let (Body::VoteReply { granted }, Message { to, term, .. }) = (&message.body, message)
         else {
             return;

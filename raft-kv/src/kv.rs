@@ -14,12 +14,12 @@ use crate::bugs::{Bug, Bugs};
 
 type EncodeError = postcard::SerializerError<Infallible, Infallible>;
 type DecodeError = postcard::DeserializerError<postcard::UnexpectedEnd, Infallible>;
-pub use transactions::{Step, Touched, Transaction};
+pub use transactions::{Step, Transaction};
 
 /// The maximum number of sessions. Beyond it, the least recently used in log order is evicted.
-pub const SESSIONS_MAX: usize = 10_000;
+const SESSIONS_MAX: usize = 10_000;
 /// How long an idle session is kept, in log time. A client must not retry a request any later.
-pub const SESSION_EXPIRES_MS: u64 = 3_600_000;
+const SESSION_EXPIRES_MS: u64 = 3_600_000;
 
 /// A client's command and its session.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -91,7 +91,7 @@ pub enum Outcome {
 
 impl Outcome {
     /// Whether the state was changed.
-    pub fn is_change(self) -> bool {
+    pub(crate) fn is_change(self) -> bool {
         use Outcome::{Done, Existed, Swapped};
         matches!(self, Done | Swapped(true) | Existed(true))
     }
@@ -156,7 +156,7 @@ struct Indexes {
 
 /// The position of a request in the log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Place {
+pub(crate) struct Place {
     /// The index of its entry.
     pub index: u64,
     /// The entry's time, in milliseconds.
@@ -165,18 +165,18 @@ pub struct Place {
 
 impl Kv {
     /// The value of a key.
-    pub fn get(&self, key: &str) -> Option<&str> {
+    pub(crate) fn get(&self, key: &str) -> Option<&str> {
         self.values.get(key).map(|held| held.value.as_str())
     }
 
     /// Returns the index of the log entry that last changed the key, if known.
-    pub fn changed_at(&self, key: &str) -> Option<u64> {
+    pub(crate) fn changed_at(&self, key: &str) -> Option<u64> {
         self.values.get(key)?.changed_at
     }
 
     /// Returns the log index at which a request took effect, after it was [applied](Kv::apply) at
     /// `index`. For a retry, this is the index of the first application.
-    pub fn done_at(&self, index: u64, request: &Request) -> Option<u64> {
+    pub(crate) fn done_at(&self, index: u64, request: &Request) -> Option<u64> {
         let Some(RequestNumber { session, number }) = request.session else {
             return Some(index);
         };
@@ -186,7 +186,7 @@ impl Kv {
 
     /// Returns the reads of a transaction that was [applied](Kv::apply) and committed. For a retry,
     /// these are the reads of the first application.
-    pub fn reads(&self, request: &Request) -> Vec<Option<String>> {
+    pub(crate) fn reads(&self, request: &Request) -> Vec<Option<String>> {
         let known = request.session.map(|it| self.sessions.get(&it.session));
         match (known, &request.command) {
             (None, Command::Commit(transaction)) => transaction.reads.clone(),
@@ -200,14 +200,14 @@ impl Kv {
     ///
     /// # Errors
     /// When the state cannot be encoded.
-    pub fn digest(&self) -> Result<u64, EncodeError> {
+    pub(crate) fn digest(&self) -> Result<u64, EncodeError> {
         // Hash only the data that every snapshot version keeps, so that mixed versions agree.
         let bytes = postcard::to_vec(&(&self.values, &self.sessions))?;
         Ok(fnv_1a(&bytes))
     }
 
     /// Applies the request in the log entry at this place.
-    pub fn apply(&mut self, place: Place, request: &Request, bugs: Bugs) -> Outcome {
+    pub(crate) fn apply(&mut self, place: Place, request: &Request, bugs: Bugs) -> Outcome {
         self.expire_sessions(place.time_ms);
         let Some(RequestNumber { session, number }) = request.session else {
             return self.execute(&request.command, place, bugs);
@@ -328,7 +328,7 @@ impl Kv {
     ///
     /// # Errors
     /// When the state cannot be encoded.
-    pub fn to_bytes(&self, bugs: Bugs) -> Result<Vec<u8>, EncodeError> {
+    pub(crate) fn to_bytes(&self, bugs: Bugs) -> Result<Vec<u8>, EncodeError> {
         let mut sessions = self.sessions.clone();
         // Bug: a node that starts from this snapshot, or is sent it, no longer knows which
         // requests it has already applied.
@@ -352,7 +352,7 @@ impl Kv {
     ///
     /// # Errors
     /// When the bytes are not the image of a state.
-    pub fn from_bytes(bytes: &[u8]) -> Result<Kv, DecodeError> {
+    pub(crate) fn from_bytes(bytes: &[u8]) -> Result<Kv, DecodeError> {
         let (image, rest) = postcard::take_from_bytes(bytes)?;
         let Image {
             mut values,

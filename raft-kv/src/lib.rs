@@ -9,15 +9,15 @@
 
 // A part of Whitewater, not of its documented interface.
 
-pub mod bugs;
+mod bugs;
 pub mod cli;
 mod invariants;
 pub mod kv;
 pub mod raft;
 pub mod replica;
 mod sdk;
-pub mod server;
+mod server;
 pub mod storage;
-pub mod transport;
+mod transport;
 
-pub use bugs::{Bug, Bugs, Property, Recipe, UnknownBug};
+pub use bugs::{Bug, Bugs, Property, Recipe};

@@ -337,7 +337,7 @@ impl Raft {
 
     /// Returns the next committed entry to apply. Returns `None` if there is none, or if the caller
     /// must first take a restored snapshot.
-    pub fn next_committed(&mut self) -> Option<Arc<Entry>> {
+    pub(crate) fn next_committed(&mut self) -> Option<Arc<Entry>> {
         let next = self.handed_out + 1;
         // Bug: entries are applied on append, although they may still be replaced.
         let known = match self.config.bugs.has(Bug::ApplyBeforeCommit) {
@@ -353,13 +353,13 @@ impl Raft {
     }
 
     /// Takes a restored snapshot. The caller must load it before applying further entries.
-    pub fn take_restored(&mut self) -> Option<Arc<Snapshot>> {
+    pub(crate) fn take_restored(&mut self) -> Option<Arc<Snapshot>> {
         self.restored.take()
     }
 
     /// Creates a snapshot from `data`, the encoded state as of the last entry handed out. Drops the
     /// entries that the snapshot covers, except for the last `entries_kept`.
-    pub fn compact(&mut self, data: Vec<u8>, entries_kept: u64) {
+    pub(crate) fn compact(&mut self, data: Vec<u8>, entries_kept: u64) {
         let index = self.handed_out;
         let Some(term) = self.log.term_at(index) else {
             return;
@@ -404,7 +404,7 @@ impl Raft {
     }
 
     /// Returns the leader, if known.
-    pub fn leader(&self) -> Option<&Name> {
+    pub(crate) fn leader(&self) -> Option<&Name> {
         self.leader.as_ref()
     }
 
@@ -424,7 +424,7 @@ impl Raft {
     }
 
     /// The index of the latest snapshot, 0 when there is none.
-    pub fn snapshot_index(&self) -> u64 {
+    pub(crate) fn snapshot_index(&self) -> u64 {
         self.snapshot.as_ref().map_or(0, |snapshot| snapshot.index)
     }
 

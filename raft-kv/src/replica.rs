@@ -93,9 +93,9 @@ impl Output {
 #[error("the snapshot at {index} does not hold a state: {cause}")]
 pub struct BadState {
     /// The snapshot's index.
-    pub index: u64,
+    pub(crate) index: u64,
     /// The decoding error.
-    pub cause: String,
+    pub(crate) cause: String,
 }
 
 /// A read that is waiting until it is safe to serve.
@@ -146,19 +146,6 @@ impl Replica {
     /// # Errors
     /// Fails if the snapshot cannot be decoded.
     pub fn new(
-        config: Config,
-        recovered: Recovered,
-        snapshot_entries: u64,
-        time: Time,
-    ) -> Result<Replica, BadState> {
-        Replica::with_trace(false, config, recovered, snapshot_entries, time)
-    }
-
-    /// As [`Replica::new`], for a replica that may trace its steps.
-    ///
-    /// # Errors
-    /// As [`Replica::new`].
-    pub fn with_trace(
         traces: bool,
         config: Config,
         recovered: Recovered,
@@ -304,15 +291,7 @@ impl Replica {
     ///
     /// # Errors
     /// Fails if a received snapshot cannot be decoded.
-    pub fn output(&mut self) -> Result<Output, BadState> {
-        self.output_with_indexes().map(|(output, _)| output)
-    }
-
-    /// Like `output`, but also returns the log indexes of the answers, by token.
-    ///
-    /// # Errors
-    /// As [`Replica::output`].
-    pub fn output_with_indexes(&mut self) -> Result<(Output, BTreeMap<u64, Indexes>), BadState> {
+    pub fn output(&mut self) -> Result<(Output, BTreeMap<u64, Indexes>), BadState> {
         self.raft.flush();
         self.settle()?;
         let output = Output {
@@ -345,7 +324,7 @@ impl Replica {
     }
 
     /// Reads a key from the local state, which may be stale. Also returns its log indexes.
-    pub fn look(&self, key: &str) -> (Answer, Indexes) {
+    pub(crate) fn look(&self, key: &str) -> (Answer, Indexes) {
         let change = self.kv.changed_at(key);
         // Bug: reports the key's last change as applied index, ignoring changes to other keys.
         let of_key = change.filter(|_| self.bugs.has(Bug::PositionOfKey));

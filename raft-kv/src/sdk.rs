@@ -18,7 +18,7 @@ pub(crate) struct Sdk {
 }
 
 impl Sdk {
-    pub fn open() -> Self {
+    pub(crate) fn open() -> Self {
         let file = std::env::var_os("ANTITHESIS_OUTPUT_DIR").and_then(|folder| {
             let path = Path::new(&folder).join("sdk.jsonl");
             File::options().append(true).create(true).open(path).ok()
@@ -29,7 +29,12 @@ impl Sdk {
 
     /// States that a condition holds whenever this is called.
     #[track_caller]
-    pub fn always(&mut self, condition: bool, message: &'static str, details: impl Fn() -> Value) {
+    pub(crate) fn always(
+        &mut self,
+        condition: bool,
+        message: &'static str,
+        details: impl Fn() -> Value,
+    ) {
         if self.written.insert((message, condition)) {
             self.assert("always", message, Some(condition), details());
         }
@@ -37,20 +42,20 @@ impl Sdk {
 
     /// States that a good test makes a condition hold at least once.
     #[track_caller]
-    pub fn sometimes(&mut self, condition: bool, message: &'static str) {
+    pub(crate) fn sometimes(&mut self, condition: bool, message: &'static str) {
         if condition && self.written.insert((message, true)) {
             self.assert("sometimes", message, Some(true), Value::Null);
         }
     }
 
     #[track_caller]
-    pub fn declare_sometimes(&mut self, messages: &[&str]) {
+    pub(crate) fn declare_sometimes(&mut self, messages: &[&str]) {
         for message in messages {
             self.assert("sometimes", message, None, Value::Null);
         }
     }
 
-    pub fn event(&mut self, name: &str, details: &Value) {
+    pub(crate) fn event(&mut self, name: &str, details: &Value) {
         if let Some(file) = &mut self.file {
             // One write for a line, so that a kill cannot tear it. A full disk must not stop the node.
             let _ = file.write_all(format!("{}\n", json!({ name: details })).as_bytes());

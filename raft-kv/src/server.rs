@@ -36,7 +36,7 @@ const CALLS_WAITING_MAX: usize = 16 * 1024;
 
 /// The configuration of a node process.
 #[derive(Debug, Clone)]
-pub struct Settings {
+pub(crate) struct Settings {
     /// The node's name.
     pub node: Name,
     /// The addresses of all nodes, this one included.
@@ -65,7 +65,7 @@ pub struct Settings {
 
 /// An error that prevents a node from starting or continuing.
 #[derive(Debug, thiserror::Error)]
-pub enum ServerError {
+pub(crate) enum ServerError {
     /// The node's own address is not known.
     #[error("node {node} is not in the cluster ({known}) (hint: name it in --cluster)")]
     NotInCluster {
@@ -110,28 +110,8 @@ struct Node {
 /// Runs a node until it fails. `report` gets the lines for its log.
 ///
 /// # Errors
-/// When the node cannot start, or its disk fails.
-pub fn serve(
-    settings: Settings,
-    report: impl FnMut(&str) + 'static,
-) -> Result<Infallible, ServerError> {
-    serve_as(LogFormat::default(), settings, report)
-}
-
-/// As [`serve`], for a node that writes its log in this format.
-///
-/// # Errors
-/// As [`serve`]; and when the log is in a newer format.
-pub fn serve_as(
-    format: LogFormat,
-    settings: Settings,
-    report: impl FnMut(&str) + 'static,
-) -> Result<Infallible, ServerError> {
-    serve_with(format, false, None, settings, report)
-}
-
-/// As [`serve_as`], for a node that may also state Raft's invariants as assertions, and trace its steps.
-pub(crate) fn serve_with(
+/// When the node cannot start, its log is in a newer format, or its disk fails.
+pub(crate) fn serve(
     format: LogFormat,
     asserts: bool,
     trace: Option<File>,
@@ -162,7 +142,7 @@ async fn start(
     } else {
         settings.cluster.clone()
     };
-    let (storage, recovered) = Storage::open_as(format, &settings.data, &members, settings.bugs)?;
+    let (storage, recovered) = Storage::open(format, &settings.data, &members, settings.bugs)?;
     let config = Config {
         name: settings.node.clone(),
         heartbeat_ms: settings.heartbeat_ms,
@@ -173,7 +153,7 @@ async fn start(
         seed: entropy(),
     };
     let started = Instant::now();
-    let replica = Replica::with_trace(
+    let replica = Replica::new(
         trace.is_some(),
         config,
         recovered,
@@ -370,7 +350,7 @@ impl<R: FnMut(&str)> Driver<R> {
     /// Performs the replica's output until none is left.
     fn process_output(&mut self) -> Result<(), ServerError> {
         loop {
-            let (output, indexes) = self.node.replica.borrow_mut().output_with_indexes()?;
+            let (output, indexes) = self.node.replica.borrow_mut().output()?;
             if output.is_empty() {
                 return Ok(());
             }

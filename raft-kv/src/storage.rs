@@ -100,26 +100,14 @@ impl Storage {
     ///
     /// # Errors
     /// As [`Storage::on`]; and when the folder cannot be made.
-    pub fn open(
-        folder: &Path,
-        members: &Members,
-        bugs: Bugs,
-    ) -> Result<(Storage, Recovered), StorageError> {
-        Storage::open_as(LogFormat::default(), folder, members, bugs)
-    }
-
-    /// As [`Storage::open`], for a node that writes its log in this format.
-    ///
-    /// # Errors
-    /// As [`Storage::open`]; and when the log is in a newer format.
-    pub fn open_as(
+    pub(crate) fn open(
         format: LogFormat,
         folder: &Path,
         members: &Members,
         bugs: Bugs,
     ) -> Result<(Storage, Recovered), StorageError> {
         let files = Folder::new(folder).map_err(failed("create", folder))?;
-        Storage::on_as(format, files, members, bugs)
+        Storage::on(format, files, members, bugs)
     }
 }
 
@@ -129,18 +117,6 @@ impl<F: Files> Storage<F> {
     /// # Errors
     /// Fails on I/O errors, and on damage anywhere except at the very end of the log.
     pub fn on(
-        files: F,
-        members: &Members,
-        bugs: Bugs,
-    ) -> Result<(Storage<F>, Recovered), StorageError> {
-        Storage::on_as(LogFormat::default(), files, members, bugs)
-    }
-
-    /// As [`Storage::on`], for a node that writes its log in this format.
-    ///
-    /// # Errors
-    /// As [`Storage::on`]; and when the log is in a newer format.
-    pub fn on_as(
         format: LogFormat,
         mut files: F,
         members: &Members,

@@ -11,21 +11,21 @@ use std::str::FromStr;
 
 use crate::raft::Message;
 
-pub use tcp::Tcp;
-pub use udp::Udp;
+pub(crate) use tcp::Tcp;
+pub(crate) use udp::Udp;
 
 /// The capacity of the queue of incoming messages.
 const ARRIVED_MESSAGES_MAX: usize = 4096;
 
 /// Best-effort message delivery to other nodes.
-pub trait Transport {
+pub(crate) trait Transport {
     /// Sends a message towards a node, or drops it. Returns at once.
     fn send(&mut self, to: SocketAddr, message: Message);
 }
 
 /// The transport between nodes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum Kind {
+pub(crate) enum Kind {
     /// One connection per peer.
     #[default]
     Tcp,
@@ -35,7 +35,7 @@ pub enum Kind {
 
 impl Kind {
     /// Returns the bytes of entries or snapshot data per message.
-    pub fn message_bytes(self) -> usize {
+    pub(crate) fn message_bytes(self) -> usize {
         match self {
             Kind::Tcp => 256 * 1024,
             // Including headers, this fits into one packet on a typical network.

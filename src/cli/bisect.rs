@@ -22,8 +22,7 @@ use crate::store;
 
 /// The options of `bisect`.
 #[derive(Debug, Clone, Args)]
-#[non_exhaustive]
-pub struct BisectArgs {
+pub(crate) struct BisectArgs {
     /// A plan file, such as shrunk.toml, or a run directory
     #[arg(value_name = "PLAN")]
     pub plan: PathBuf,
@@ -65,7 +64,7 @@ pub struct BisectArgs {
 }
 
 /// Bisects the versions, reports each run and prints the first bad version.
-pub fn bisect(args: &BisectArgs) -> Result<Exit> {
+pub(crate) fn bisect(args: &BisectArgs) -> Result<Exit> {
     let plan = stored_plan(&args.plan)?;
     let source = match args.good.as_ref().zip(args.build.as_ref()) {
         Some((good, build)) => Source::Commits(Commits::between(good, &args.bad)?, build),

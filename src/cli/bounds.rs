@@ -39,7 +39,7 @@ const MAPPED: &str = "VmSize:";
 
 /// The requested limits. Without them, reading a history is unbounded.
 #[derive(Debug)]
-pub struct Bounds {
+pub(crate) struct Bounds {
     memory_kib: Option<u64>,
     /// The limit of `ulimit -v`.
     address_space_bytes: Option<u64>,
@@ -59,7 +59,7 @@ struct Watch {
 
 impl Bounds {
     /// Starts enforcing the limits.
-    pub fn new(limits: &LimitArgs, json: bool) -> Self {
+    pub(crate) fn new(limits: &LimitArgs, json: bool) -> Self {
         let cancel = Cancel::new();
         let refused =
             "the system refused more memory (hint: ulimit -v, or the limit of the container)";
@@ -103,7 +103,7 @@ impl Bounds {
     }
 
     /// Begins an activity that watches the time itself. Returns when it should stop.
-    pub fn begin(&self, activity: &'static str) -> Option<Instant> {
+    pub(crate) fn begin(&self, activity: &'static str) -> Option<Instant> {
         let mut watch = self.watch.lock();
         watch.activity = activity;
         let deadline = watch.deadline?;
@@ -112,7 +112,7 @@ impl Bounds {
     }
 
     /// Returns the budget left for the engines after reading the history.
-    pub fn left(&self, limits: Limits) -> Limits {
+    pub(crate) fn left(&self, limits: Limits) -> Limits {
         let time_ms = self
             .begin("checking the history")
             .map_or(limits.time_ms, |end| {
@@ -134,7 +134,7 @@ impl Bounds {
     }
 
     /// Stops the watchdog once the check has a verdict.
-    pub fn end(&self) {
+    pub(crate) fn end(&self) {
         self.watch.lock().is_over = true;
     }
 }

@@ -16,7 +16,7 @@ use crate::search::nightly::{Ended, Event, Nightly};
 use crate::units::amount;
 
 /// Runs the campaign, reports each run and writes the summary. `typed` holds the options as words.
-pub fn campaign(args: &CampaignArgs, typed: &[String]) -> Result<Exit> {
+pub(crate) fn campaign(args: &CampaignArgs, typed: &[String]) -> Result<Exit> {
     let mut nightly = Nightly::plan(args, typed, fresh_seed())?;
     if let Some(job) = nightly.job()? {
         print(&job);

@@ -31,7 +31,7 @@ use crate::units::amount;
 
 /// `check`.
 #[derive(Debug, Clone, Args)]
-pub struct CheckArgs {
+pub(crate) struct CheckArgs {
     /// A history file, a run directory, a Jepsen store directory, or - for standard input
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
@@ -57,7 +57,7 @@ pub struct CheckArgs {
 }
 
 /// Checks the given history.
-pub fn check(args: &CheckArgs) -> Result<Exit> {
+pub(crate) fn check(args: &CheckArgs) -> Result<Exit> {
     if args.raft.raft_trace {
         return raft_trace::check(args);
     }

@@ -18,16 +18,16 @@ use crate::search::campaign::options::CampaignArgs;
 pub struct Cli {
     /// The command to run.
     #[command(subcommand)]
-    pub command: Command,
+    pub(crate) command: Command,
     /// The options of every command.
     #[command(flatten)]
-    pub global: GlobalArgs,
+    pub(crate) global: GlobalArgs,
 }
 
 /// The commands.
 #[derive(Debug, Subcommand)]
 #[allow(clippy::large_enum_variant, reason = "there is one value per process")]
-pub enum Command {
+pub(crate) enum Command {
     /// Run a cluster under load and faults, and check its history
     Run(RunArgs),
     /// Check a history recorded by Whitewater or another tool
@@ -84,8 +84,7 @@ pub enum Command {
 
 /// The definition that `doctor` tries.
 #[derive(Debug, Clone, Default, Args)]
-#[non_exhaustive]
-pub struct ExaminedArgs {
+pub(crate) struct ExaminedArgs {
     /// Start this system's cluster and test each part of its definition; exit with code 2 if one
     /// does not work (see `whitewater docs systems`)
     #[arg(long, value_name = "NAME|FILE", conflicts_with_all = ["hosts", "docker", "require"])]
@@ -106,7 +105,7 @@ pub struct ExaminedArgs {
 
 /// The options of `doctor`.
 #[derive(Debug, Clone, Args)]
-pub struct DoctorArgs {
+pub(crate) struct DoctorArgs {
     /// Print the findings as JSON
     #[arg(long)]
     pub json: bool,
@@ -127,7 +126,7 @@ pub struct DoctorArgs {
 
 /// The options of `heal`.
 #[derive(Debug, Clone, Args)]
-pub struct HealArgs {
+pub(crate) struct HealArgs {
     /// Where to clean up.
     #[command(flatten)]
     pub place: HealPlace,
@@ -139,7 +138,7 @@ pub struct HealArgs {
 /// Where to clean up.
 #[derive(Debug, Clone, Args)]
 #[group(multiple = false)]
-pub struct HealPlace {
+pub(crate) struct HealPlace {
     /// Clean up these ssh hosts, separated by commas
     #[arg(long, value_name = "HOSTS", value_delimiter = ',')]
     pub hosts: Vec<cluster::remote::Host>,

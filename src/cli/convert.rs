@@ -24,8 +24,7 @@ use crate::store::output::{Output, Outputs};
 
 /// The options of `convert`.
 #[derive(Debug, Clone, Args)]
-#[non_exhaustive]
-pub struct ConvertArgs {
+pub(crate) struct ConvertArgs {
     /// A history file, a run directory, or - for standard input
     #[arg(value_name = "IN")]
     pub input: PathBuf,
@@ -66,7 +65,7 @@ const EXTENSIONS: [(&str, Format); 5] = [
 ];
 
 /// Reads IN and writes OUT.
-pub fn convert(args: &ConvertArgs) -> Result<Exit> {
+pub(crate) fn convert(args: &ConvertArgs) -> Result<Exit> {
     let mut more_files = [std::slice::from_ref(&args.output), &args.more_files].concat();
     let output = &more_files.pop().unwrap_or_default();
     let format = match args.to.as_str() {

@@ -18,7 +18,7 @@ pub(super) use session::{check_gdb, take_stack};
 /// Where a deterministic run is stopped, and what becomes of its nodes.
 #[derive(Debug, Clone, Default, PartialEq, Args)]
 #[command(group(ArgGroup::new("debugging").args(["until", "gdb", "listen"]).multiple(true).conflicts_with_all(["times", "json"])))]
-pub struct DebuggerArgs {
+pub(crate) struct DebuggerArgs {
     /// Stop a deterministic run at a time in its history, or at an event
     ///
     /// The events are violation, failure, rule, assertion, crash, op:INDEX and log:REGEX. With

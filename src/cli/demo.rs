@@ -45,7 +45,7 @@ const OPTIONS: &str =
 
 /// `demo`.
 #[derive(Debug, Clone, Args)]
-pub struct DemoArgs {
+pub(crate) struct DemoArgs {
     /// Only this workload [default: all]
     #[arg(short, long, value_name = "NAME")]
     pub workload: Option<String>,
@@ -55,7 +55,7 @@ pub struct DemoArgs {
 }
 
 /// Runs the demos, up to the first that is not valid.
-pub fn demo(args: &DemoArgs) -> Result<Exit> {
+pub(crate) fn demo(args: &DemoArgs) -> Result<Exit> {
     let mut demos = DEMOS.to_vec();
     if let Some(name) = &args.workload {
         demos.retain(|(workload, _)| workload == name);

@@ -15,7 +15,7 @@ use crate::plan::options::PlanArgs;
 
 /// Tests each capability and prints the results. A missing capability is not an error unless it was
 /// explicitly requested.
-pub fn doctor(args: &DoctorArgs) -> Result<Exit> {
+pub(crate) fn doctor(args: &DoctorArgs) -> Result<Exit> {
     if let Some(system) = &args.definition.system {
         return definition::examine(system, &args.definition, args.json);
     }

@@ -25,7 +25,7 @@ use crate::units::{amount, ms, time_ms};
 
 /// The options of `explain`.
 #[derive(Debug, Clone, Args)]
-pub struct ExplainArgs {
+pub(crate) struct ExplainArgs {
     /// The directory of an invalid run
     #[arg(value_name = "RUN-DIR")]
     run: PathBuf,
@@ -56,7 +56,7 @@ pub struct ExplainArgs {
 }
 
 /// Makes the experiments, writes the minimal plan and prints what they showed.
-pub fn explain(args: &ExplainArgs) -> Result<Exit> {
+pub(crate) fn explain(args: &ExplainArgs) -> Result<Exit> {
     let out = (args.out.clone()).unwrap_or_else(|| args.run.join("minimal.toml"));
     let (mut original, out) = open(&args.run, &args.programs, &out, &args.output)?;
     let (stored_plan, interrupt) = (original.plan.clone(), interrupt()?);

@@ -8,7 +8,7 @@ use super::{complain, print, print_json};
 use crate::exit::Exit;
 
 /// Cleans up and prints the actions taken. Safe to repeat, or to run with nothing to clean up.
-pub fn heal(args: &HealArgs) -> Result<Exit> {
+pub(crate) fn heal(args: &HealArgs) -> Result<Exit> {
     let mut exit = Exit::Valid;
     let mut documents = Vec::new();
     for (place, healed) in clean_up(&args.place) {

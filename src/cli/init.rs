@@ -19,7 +19,7 @@ use crate::terminal::{hanging, harmless};
 
 /// The options of `init`. On a terminal, it prompts for missing options.
 #[derive(Debug, Clone, Args)]
-pub struct InitArgs {
+pub(crate) struct InitArgs {
     /// The system's name [default: mine]
     #[arg(value_name = "NAME")]
     pub name: Option<String>,
@@ -61,7 +61,7 @@ pub struct InitArgs {
 /// The clients that `init` can generate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum, strum::Display, strum::EnumString)]
 #[strum(serialize_all = "kebab-case")]
-pub enum Client {
+pub(crate) enum Client {
     /// HTTP requests described in the definition
     Http,
     /// A program in any language that exchanges JSON lines
@@ -148,7 +148,7 @@ impl Answers {
 }
 
 /// Writes the files. On a terminal, prompts for missing options.
-pub fn init(args: &InitArgs) -> Result<Exit> {
+pub(crate) fn init(args: &InitArgs) -> Result<Exit> {
     if let Some(client) = args.client {
         requests::check(&args.workload, client)?;
     }

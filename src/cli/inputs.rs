@@ -99,7 +99,7 @@ fn system(name: &str, taker: &'static str) -> Option<Input> {
 
 impl Input {
     /// Returns an error if this is recognised as something that its taker does not take.
-    pub fn mismatch(&self) -> Option<Error> {
+    pub(crate) fn mismatch(&self) -> Option<Error> {
         let Input(path, taker, wanted) = self;
         let found = kinds(path);
         if found.iter().any(|kind| wanted.contains(kind)) {

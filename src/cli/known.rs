@@ -18,8 +18,7 @@ use crate::units::time_ms;
 
 /// The options of `known`.
 #[derive(Debug, Clone, Args)]
-#[non_exhaustive]
-pub struct KnownArgs {
+pub(crate) struct KnownArgs {
     /// The behaviours to reproduce [default: list them]
     #[arg(value_name = "NAME")]
     pub behaviours: Vec<String>,
@@ -63,7 +62,7 @@ pub struct KnownArgs {
 }
 
 /// Lists the known behaviours, or runs the selected ones and prints the results.
-pub fn known(args: &KnownArgs) -> Result<Exit> {
+pub(crate) fn known(args: &KnownArgs) -> Result<Exit> {
     let outputs = Outputs::new(|| Vec::from_iter(args.binary.clone())).with_json(args.output.json);
     let outputs = outputs.creating(&args.store.store);
     let junit = Reports::claim(outputs, args.junit.as_deref(), None)?.junit;

@@ -14,8 +14,7 @@ const PAGES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/pages.rs"));
 
 /// `docs`.
 #[derive(Debug, Clone, Args)]
-#[non_exhaustive]
-pub struct DocsArgs {
+pub(crate) struct DocsArgs {
     /// The page, e.g. raft, faults or glossary [default: list them]
     page: Option<String>,
     /// Print only this section of the page, e.g. lost-write
@@ -25,21 +24,21 @@ pub struct DocsArgs {
 
 /// `completions`.
 #[derive(Debug, Clone, Args)]
-pub struct CompletionsArgs {
+pub(crate) struct CompletionsArgs {
     /// The shell
     shell: clap_complete::Shell,
 }
 
 /// `man`.
 #[derive(Debug, Clone, Args)]
-pub struct ManArgs {
+pub(crate) struct ManArgs {
     /// The directory for the pages, e.g. ~/.local/share/man/man1
     #[arg(value_name = "DIR")]
     folder: PathBuf,
 }
 
 /// Prints a page as Markdown. It may be named as links name it: `docs/faults.md#fault-types`.
-pub fn docs(args: &DocsArgs) -> Result<Exit> {
+pub(crate) fn docs(args: &DocsArgs) -> Result<Exit> {
     let Some(link) = &args.page else {
         for (link, text) in PAGES {
             let name = name_of(link);
@@ -100,7 +99,7 @@ fn name_of(link: &str) -> String {
 }
 
 /// Prints a shell's completion script.
-pub fn completions(args: &CompletionsArgs) -> Result<Exit> {
+pub(crate) fn completions(args: &CompletionsArgs) -> Result<Exit> {
     let mut script = Vec::new();
     clap_complete::generate(args.shell, &mut help::command(), "whitewater", &mut script);
     print(&String::from_utf8_lossy(&script));
@@ -108,7 +107,7 @@ pub fn completions(args: &CompletionsArgs) -> Result<Exit> {
 }
 
 /// Writes a man page for each command.
-pub fn man(args: &ManArgs) -> Result<Exit> {
+pub(crate) fn man(args: &ManArgs) -> Result<Exit> {
     std::fs::create_dir_all(&args.folder)
         .or_usage(format!("failed to create {}", args.folder.display()))?;
     let mut whole = help::command().disable_help_subcommand(true);

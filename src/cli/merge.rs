@@ -16,8 +16,7 @@ use crate::store::output::Outputs;
 
 /// The options of `merge`.
 #[derive(Debug, Clone, Args)]
-#[non_exhaustive]
-pub struct MergeArgs {
+pub(crate) struct MergeArgs {
     /// Folders, archives (.tar, .tar.gz, .zip) or URLs that hold campaigns
     #[arg(value_name = "SOURCE", required = true)]
     pub sources: Vec<String>,
@@ -37,7 +36,7 @@ pub struct MergeArgs {
 }
 
 /// Joins the campaigns, copies their evidence and writes the summary.
-pub fn merge(args: &MergeArgs) -> Result<Exit> {
+pub(crate) fn merge(args: &MergeArgs) -> Result<Exit> {
     let (junit, page) = (args.junit.as_deref(), args.results.summary.as_deref());
     let inputs = || merge::inputs(args.sources.iter().chain(&args.results.against));
     let outputs = Outputs::new(inputs).with_json(args.output.json);

@@ -27,7 +27,7 @@ use crate::units::{ms, time_ms};
 
 /// The options of `regress`.
 #[derive(Debug, Clone, Args)]
-pub struct RegressArgs {
+pub(crate) struct RegressArgs {
     /// Plan files, directories of plan files, or a campaign directory
     #[arg(value_name = "PLAN", required = true)]
     plans: Vec<PathBuf>,
@@ -75,7 +75,7 @@ struct Row {
 }
 
 /// Runs each plan until it fails or has passed often enough, and prints a line for each.
-pub fn regress(args: &RegressArgs) -> Result<Exit> {
+pub(crate) fn regress(args: &RegressArgs) -> Result<Exit> {
     let files = args
         .plans
         .iter()

@@ -31,7 +31,7 @@ const CAPTURE_MS: u64 = 300_000;
 
 /// The options of `replay`.
 #[derive(Debug, Clone, Args)]
-pub struct ReplayArgs {
+pub(crate) struct ReplayArgs {
     /// The directory of the run to replay, or a plan file
     #[arg(value_name = "RUN-DIR")]
     pub run: PathBuf,
@@ -62,7 +62,7 @@ pub struct ReplayArgs {
 
 /// Whether an ordinary failure is made deterministic.
 #[derive(Debug, Clone, Default, PartialEq, Args)]
-pub struct CaptureArgs {
+pub(crate) struct CaptureArgs {
     /// Find and keep a deterministic run that reproduces this run's failure
     #[arg(long, conflicts_with = "times")]
     deterministic: bool,
@@ -76,7 +76,7 @@ pub struct CaptureArgs {
 
 /// Where a stored plan's programs are on this machine.
 #[derive(Debug, Clone, Default, Args)]
-pub struct ProgramArgs {
+pub(crate) struct ProgramArgs {
     /// Path of the node program on this machine
     ///
     /// Give VERSION=FILE for each version to replace. Defaults to the plan's program. If that is
@@ -127,12 +127,12 @@ impl ProgramArgs {
 }
 
 /// Says that a path was replaced: another program may behave differently.
-pub fn tell_moved(moved: &Moved) {
+pub(crate) fn tell_moved(moved: &Moved) {
     remark(moved.to_string());
 }
 
 /// Replays the run in a new folder, once or `--runs` times.
-pub fn replay(args: &ReplayArgs) -> Result<Exit> {
+pub(crate) fn replay(args: &ReplayArgs) -> Result<Exit> {
     let mut plan = stored_plan(&args.run)?;
     args.programs.apply(&mut plan, &args.run)?;
     let has_steps = expect_steps(&mut plan, &args.run)?;

@@ -22,7 +22,7 @@ use crate::store::{RunFolder, rewind};
 
 /// The options of `rewind`.
 #[derive(Debug, Clone, Args)]
-pub struct RewindArgs {
+pub(crate) struct RewindArgs {
     /// The directory of an invalid deterministic run
     #[arg(value_name = "RUN-DIR")]
     pub run: PathBuf,
@@ -50,7 +50,7 @@ pub struct RewindArgs {
 }
 
 /// Makes the runs, adds their curve to the run's report, and prints when it turns.
-pub fn rewind(args: &RewindArgs) -> Result<Exit> {
+pub(crate) fn rewind(args: &RewindArgs) -> Result<Exit> {
     let original = Original::read(&args.run, |plan| {
         args.programs.apply(plan, &args.run)?;
         let has_steps = expect_steps(plan, &args.run)?;

@@ -20,7 +20,7 @@ use crate::store::StoreError;
 use crate::units::amount;
 
 /// Executes the requested runs.
-pub fn run(args: &RunArgs) -> Result<Exit> {
+pub(crate) fn run(args: &RunArgs) -> Result<Exit> {
     let mut first = Plan::make(&args.plan, args.time, fresh_seed())?;
     super::secrets::find(&mut first)?;
     let plans = (0..args.test_count).map(|number| match number {
@@ -31,7 +31,7 @@ pub fn run(args: &RunArgs) -> Result<Exit> {
 }
 
 /// Executes the requested runs of a program that was written for Maelstrom.
-pub fn maelstrom(args: &MaelstromArgs) -> Result<Exit> {
+pub(crate) fn maelstrom(args: &MaelstromArgs) -> Result<Exit> {
     remarks(args).into_iter().for_each(remark);
     let fresh_seed = fresh_seed();
     let plans = (0..args.test_count).map(|number| {
@@ -45,7 +45,7 @@ pub fn maelstrom(args: &MaelstromArgs) -> Result<Exit> {
 }
 
 /// Runs each plan, stopping at the first run that is not valid.
-pub fn make_each(
+pub(crate) fn make_each(
     plans: impl IntoIterator<Item = Result<Plan, plan::PlanError>>,
     store: &std::path::Path,
     output: &OutputArgs,
@@ -100,7 +100,7 @@ fn make(
 
 /// Returns a new seed that is short enough to type. Any value works, since it is printed and
 /// stored.
-pub fn fresh_seed() -> u64 {
+pub(crate) fn fresh_seed() -> u64 {
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
     let nanos = now.map_or(0, |since| since.as_nanos() as u64);
     seeds::Stream::new(nanos, seeds::Purpose::Campaign, 0).below(1_000_000_000)

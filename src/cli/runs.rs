@@ -16,7 +16,7 @@ use crate::terminal::{one_line, shortened, width};
 
 /// The options of `runs`.
 #[derive(Debug, Clone, Args)]
-pub struct RunsArgs {
+pub(crate) struct RunsArgs {
     /// Which of them are listed.
     #[command(flatten)]
     pub filter: RunFilter,
@@ -30,7 +30,7 @@ const COLUMN_MAX: usize = 30;
 
 /// Which runs are listed.
 #[derive(Debug, Clone, Default, Args)]
-pub struct RunFilter {
+pub(crate) struct RunFilter {
     /// Only runs with this verdict
     #[arg(long, value_parser = ["valid", "invalid", "unknown", "running", "none"])]
     verdict: Option<String>,
@@ -52,7 +52,7 @@ pub struct RunFilter {
 }
 
 /// Lists the stored runs, newest first.
-pub fn runs(args: &RunsArgs) -> Result<Exit> {
+pub(crate) fn runs(args: &RunsArgs) -> Result<Exit> {
     let store = &args.store.store;
     let folders = RunFolder::list(store).map_err(Error::usage)?;
     let RunFilter {

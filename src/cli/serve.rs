@@ -12,7 +12,7 @@ use crate::report::progress::say;
 
 /// `serve`.
 #[derive(Debug, Clone, Args)]
-pub struct ServeArgs {
+pub(crate) struct ServeArgs {
     /// The address to listen on; other machines and users need the token that is printed
     #[arg(short = 'b', long, value_name = "IP", default_value = "127.0.0.1")]
     pub host: IpAddr,
@@ -25,7 +25,7 @@ pub struct ServeArgs {
 }
 
 /// Serves the store until the process is terminated.
-pub fn serve(args: &ServeArgs) -> Result<Exit> {
+pub(crate) fn serve(args: &ServeArgs) -> Result<Exit> {
     let store = &args.store.store;
     if !store.is_dir() {
         let error = Error::usage(format!("there is no directory {}", store.display()));

@@ -26,8 +26,7 @@ use crate::units::{amount, ms};
 
 /// The options of `shrink`.
 #[derive(Debug, Clone, Args)]
-#[non_exhaustive]
-pub struct ShrinkArgs {
+pub(crate) struct ShrinkArgs {
     /// The directory of an invalid run
     #[arg(value_name = "RUN-DIR")]
     pub run: PathBuf,
@@ -58,7 +57,7 @@ pub struct ShrinkArgs {
 }
 
 /// Shrinks the run's plan, reports each step and prints the result.
-pub fn shrink(args: &ShrinkArgs) -> Result<Exit> {
+pub(crate) fn shrink(args: &ShrinkArgs) -> Result<Exit> {
     let start = Instant::now();
     let out = (args.out.clone()).unwrap_or_else(|| args.run.join("shrunk.toml"));
     let (original, out) = open(&args.run, &args.programs, &out, &args.output)?;

@@ -18,7 +18,7 @@ use crate::search::nightly::reports::Reports;
 use crate::search::nightly::results;
 
 /// Writes, prints and uploads the summary. Returns the command's exit code.
-pub fn publish(
+pub(crate) fn publish(
     summary: &Summary,
     folder: &Path,
     reports: &Reports,

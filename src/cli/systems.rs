@@ -22,8 +22,7 @@ use crate::terminal::hanging;
 
 /// The options of `systems`.
 #[derive(Debug, Clone, Args)]
-#[non_exhaustive]
-pub struct SystemsArgs {
+pub(crate) struct SystemsArgs {
     /// System names or definition files [default: all built-in systems]
     #[arg(value_name = "NAME|FILE")]
     pub systems: Vec<String>,
@@ -73,7 +72,7 @@ struct Lacking {
 }
 
 /// Locates each system's program. A missing program is reported but is not an error.
-pub fn systems(args: &SystemsArgs) -> Result<Exit> {
+pub(crate) fn systems(args: &SystemsArgs) -> Result<Exit> {
     if args.print {
         let [name] = &args.systems[..] else {
             let error = Error::usage("--print: expected the name of one built-in system");

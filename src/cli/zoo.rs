@@ -18,7 +18,7 @@ use crate::units::time_ms;
 
 /// The options of `zoo`.
 #[derive(Debug, Clone, Args)]
-pub struct ZooArgs {
+pub(crate) struct ZooArgs {
     /// The bugs to look for (`whitewater raft-kv --list-bugs` names them) [default: all]
     #[arg(value_name = "BUG")]
     pub bugs: Vec<String>,
@@ -64,7 +64,7 @@ pub struct ZooArgs {
 }
 
 /// Searches for the bugs, reports each result and prints the table.
-pub fn zoo(args: &ZooArgs) -> Result<Exit> {
+pub(crate) fn zoo(args: &ZooArgs) -> Result<Exit> {
     let outputs = Outputs::new(Vec::new).with_json(args.output.json);
     let outputs = outputs.creating(&args.store.store);
     let junit = Reports::claim(outputs, args.junit.as_deref(), None)?.junit;

@@ -22,16 +22,16 @@ const WRITES: [&str; 8] = [
 ];
 
 /// The queries that change nothing.
-pub const READS: [&str; 2] = ["read", "get"];
+pub(crate) const READS: [&str; 2] = ["read", "get"];
 /// The queries that take what they return.
-pub const REMOVALS: [&str; 4] = ["dequeue", "drain", "pop", "remove-min"];
+pub(crate) const REMOVALS: [&str; 4] = ["dequeue", "drain", "pop", "remove-min"];
 
 /// Refuses a history that lacks an argument.
 ///
 /// # Errors
 ///
 /// The message names the first such operation.
-pub fn require(history: &History, criteria: &Criteria) -> Result<()> {
+pub(crate) fn require(history: &History, criteria: &Criteria) -> Result<()> {
     require_invocations(history, criteria)?;
     let names = [&WRITES[..], &["echo", "remove"]].concat();
     named_late(history, criteria, &names).map_or(Ok(()), Err)
@@ -83,7 +83,7 @@ fn named_late(history: &History, criteria: &Criteria, names: &[&str]) -> Option<
 /// # Errors
 ///
 /// The message names the first operation whose argument is not known.
-pub fn require_invocations(history: &History, criteria: &Criteria) -> Result<()> {
+pub(crate) fn require_invocations(history: &History, criteria: &Criteria) -> Result<()> {
     if history.has_invocations() {
         return Ok(());
     }
@@ -150,7 +150,7 @@ fn without_owner<'a>(operations: &'a [Operation], criteria: &Criteria) -> Option
 
 /// Describes the first of these queries that has no key in a history of tuples. It observes and takes
 /// nothing.
-pub fn without_key(history: &History, names: &[&str]) -> Option<String> {
+pub(crate) fn without_key(history: &History, names: &[&str]) -> Option<String> {
     let events = &history.events;
     let is_keyless = |at: usize| {
         events.kinds()[at] == EventType::Invoke

@@ -13,7 +13,7 @@ const TRIAL_MS_MAX: u64 = 2_000;
 
 /// Sets the initial balances from the first read, and returns a note on how. If that fails, a
 /// workload uses only its checks, because the model needs the balances.
-pub fn infer(history: &mut History, criteria: &mut Criteria) -> Option<String> {
+pub(crate) fn infer(history: &mut History, criteria: &mut Criteria) -> Option<String> {
     if criteria.model.is_none() && !criteria.analyses.contains(&Analysis::Bank) {
         return None;
     }

@@ -29,7 +29,7 @@ const SEQUENTIAL: &str = "without invocations, the operations are taken to run o
 
 /// How a history is to be judged.
 #[derive(Default)]
-pub struct Choice {
+pub(crate) struct Choice {
     pub criteria: Criteria,
     /// All that was assumed.
     pub notes: Vec<String>,
@@ -47,7 +47,7 @@ pub struct Choice {
 }
 
 /// Chooses the criteria, and adapts the history to them.
-pub fn resolve(source: &Source<'_>, history: &mut History, form: Form) -> Result<Choice> {
+pub(crate) fn resolve(source: &Source<'_>, history: &mut History, form: Form) -> Result<Choice> {
     let (file, options, test) = (source.file.display(), source.options, source.test(history));
     let (mut rows, mut notes) = (Vec::new(), Vec::new());
     let (mut criteria, row) = match (asked(options, history)?, &test) {
@@ -165,13 +165,13 @@ pub fn resolve(source: &Source<'_>, history: &mut History, form: Form) -> Result
 }
 
 /// Returns true if the history's values are pieces of text, even those that look like numbers.
-pub fn joins_texts(history: &History, criteria: &Criteria) -> bool {
+pub(crate) fn joins_texts(history: &History, criteria: &Criteria) -> bool {
     criteria.has_model(ModelKind::Kv) && history.events.symbol("append").is_some()
 }
 
 /// Returns the criteria that the options or the header of a run name, with the foreign workload
 /// that they are from.
-pub fn asked(
+pub(crate) fn asked(
     options: &CheckOptions,
     history: &History,
 ) -> Result<Option<(Criteria, Option<&'static Row>)>> {

@@ -22,7 +22,7 @@ const EMPTY: [&str; 2] = ["empty", "exhausted"];
 type Change = fn(&mut [Operation]) -> usize;
 
 /// Returns true if a file outside a store may need changes for these criteria.
-pub fn may_apply(criteria: &Criteria) -> bool {
+pub(crate) fn may_apply(criteria: &Criteria) -> bool {
     !changes(criteria, None, false, true).is_empty()
 }
 
@@ -31,7 +31,7 @@ pub fn may_apply(criteria: &Criteria) -> bool {
 /// # Errors
 ///
 /// Fails if a check would blame the system for what the history does not say.
-pub fn adapt(
+pub(crate) fn adapt(
     history: &mut History,
     criteria: &Criteria,
     habit: Option<Habit>,
@@ -408,6 +408,6 @@ fn is_ok(operation: &Operation, f: &str) -> bool {
 }
 
 /// Gives an operation an unknown outcome.
-pub fn doubt(operation: &mut Operation) {
+pub(crate) fn doubt(operation: &mut Operation) {
     (operation.outcome, operation.output) = (Outcome::Info, Value::Nil);
 }

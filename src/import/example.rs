@@ -10,7 +10,7 @@ const EVENTS_MAX: usize = 1_000;
 const VALUE_COLUMNS_MAX: usize = 60;
 
 /// Returns the lines for the details of the verdict. A run's own history needs none.
-pub fn describe(history: &History, format: Format) -> Vec<String> {
+pub(crate) fn describe(history: &History, format: Format) -> Vec<String> {
     if history.header.run.is_some() {
         return Vec::new();
     }
@@ -66,6 +66,6 @@ fn example(history: &History) -> Option<String> {
 }
 
 /// Prints a value, abridged.
-pub fn brief(value: &Value) -> String {
+pub(crate) fn brief(value: &Value) -> String {
     shortened(&value.to_string(), VALUE_COLUMNS_MAX).into_owned()
 }

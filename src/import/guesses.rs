@@ -60,7 +60,7 @@ fn alternative(guess: &Guess, verdict: Verdict, criteria: &Criteria) -> Option<A
 }
 
 /// Makes the verdict `unknown` unless it is the same with all guesses taken the other way.
-pub fn review(
+pub(crate) fn review(
     report: &mut Report,
     history: &History,
     origin: &Origin,

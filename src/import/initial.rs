@@ -17,7 +17,7 @@ const FROM_ZERO: &str = "reads return 0, which nothing wrote, and never nil: reg
 
 /// Sets the initial value, and returns a note on where it is from. A test of Jepsen `has_own_start`
 /// if its code chooses it.
-pub fn apply(
+pub(crate) fn apply(
     options: &CheckOptions,
     history: &History,
     has_own_start: bool,
@@ -48,7 +48,7 @@ pub fn apply(
 }
 
 /// Suggests a start from 0 if a violation may only be a read of that.
-pub fn hint(history: &History, criteria: &Criteria, report: &Report) -> Option<String> {
+pub(crate) fn hint(history: &History, criteria: &Criteria, report: &Report) -> Option<String> {
     let is_unwritten_zero = report.counterexample.as_ref().is_some_and(|found| {
         let culprit = found.core.get(found.culprit);
         found.pattern == Some(Pattern::OutOfNowhere)
@@ -59,7 +59,7 @@ pub fn hint(history: &History, criteria: &Criteria, report: &Report) -> Option<S
 }
 
 /// Parses the value of `--initial`.
-pub fn parse(text: &str) -> Result<Value> {
+pub(crate) fn parse(text: &str) -> Result<Value> {
     // EDN would take the `:1` of `{"a":1}` for a keyword.
     let json = serde_json::from_str(text)
         .ok()

@@ -14,7 +14,7 @@ use crate::plan::model_program::ModelProgram;
 use crate::store::history_in;
 
 /// A recorded history, and how to read it.
-pub struct Source<'a> {
+pub(crate) struct Source<'a> {
     /// A history file, a run folder or a Jepsen store folder.
     pub file: &'a Path,
     pub options: &'a CheckOptions,
@@ -24,7 +24,7 @@ pub struct Source<'a> {
 
 /// How a history was written.
 #[derive(Debug, Clone, Copy)]
-pub struct Form {
+pub(crate) struct Form {
     pub format: Format,
     /// `Surely` if the keys were taken from tuples, and `Perhaps` if that was left in doubt.
     pub tuples: Tuples,
@@ -38,7 +38,7 @@ impl Source<'_> {
     /// # Errors
     ///
     /// Fails if the history is unreadable or malformed. The message names the file and line.
-    pub fn read(&self) -> Result<(History, Form)> {
+    pub(crate) fn read(&self) -> Result<(History, Form)> {
         let (mut history, format) = records::open(self)?;
         if history.has_blank_polls()
             && let Some(note) = polls::complete(&mut history, &history_file(self.file)?)
@@ -93,7 +93,7 @@ impl Source<'_> {
     }
 
     /// Returns what Jepsen's store says of the history, if it is in one or was converted from one.
-    pub fn test(&self, history: &History) -> Option<Test> {
+    pub(crate) fn test(&self, history: &History) -> Option<Test> {
         let noted = Test::last(history.events.nemesis()).and_then(|noted| noted.ok());
         let is_stored = |file: &PathBuf| self.file.is_dir() || store::is_history(file);
         let stored = || {
@@ -153,12 +153,12 @@ impl Source<'_> {
 /// # Errors
 ///
 /// Fails if the name is unknown, suggesting the closest match.
-pub fn format_named(name: &str) -> Result<Format> {
+pub(crate) fn format_named(name: &str) -> Result<Format> {
     Format::from_str(name).map_err(|error| suggest(&error, name, Format::ALL.map(Format::name)))
 }
 
 /// Adds the closest match to the error about an unknown name.
-pub fn suggest<'a>(
+pub(crate) fn suggest<'a>(
     error: &impl std::fmt::Display,
     name: &str,
     known: impl IntoIterator<Item = &'a str>,
@@ -174,7 +174,7 @@ pub fn suggest<'a>(
 /// # Errors
 ///
 /// Fails if the folder contains no history.
-pub fn history_file(file: &Path) -> Result<PathBuf> {
+pub(crate) fn history_file(file: &Path) -> Result<PathBuf> {
     if file == Path::new("-") {
         if cfg!(windows) {
             return Err(Error::usage("`-` does not work on Windows").with_hint("name a file"));

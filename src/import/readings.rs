@@ -15,7 +15,7 @@ use crate::plan::criteria::Criteria;
 const FROM_ZERO: &str = "--initial 0";
 
 /// Another way to judge a history, which its store does not rule out.
-pub struct Reading {
+pub(crate) struct Reading {
     /// The option that asks for it.
     pub option: String,
     pub criteria: Criteria,
@@ -24,7 +24,12 @@ pub struct Reading {
 }
 
 /// Returns the other readings of a test that is judged as the first of `rows`.
-pub fn open(rows: &[&Row], test: &Test, criteria: &Criteria, is_promised: bool) -> Vec<Reading> {
+pub(crate) fn open(
+    rows: &[&Row],
+    test: &Test,
+    criteria: &Criteria,
+    is_promised: bool,
+) -> Vec<Reading> {
     let mut readings = Vec::new();
     let Some((row, others)) = rows.split_first() else {
         return readings;
@@ -68,7 +73,7 @@ pub fn open(rows: &[&Row], test: &Test, criteria: &Criteria, is_promised: bool) 
 }
 
 /// Returns the reading in which registers start as 0, if the violation is only that 0 was read.
-pub fn from_zero<'a>(report: &Report, readings: &'a [Reading]) -> Option<&'a Reading> {
+pub(crate) fn from_zero<'a>(report: &Report, readings: &'a [Reading]) -> Option<&'a Reading> {
     let [read] = &report.counterexample.as_ref()?.core[..] else {
         return None;
     };
@@ -77,7 +82,7 @@ pub fn from_zero<'a>(report: &Report, readings: &'a [Reading]) -> Option<&'a Rea
 }
 
 /// Amends the report by the other readings, and returns notes on how they differ.
-pub fn review(
+pub(crate) fn review(
     report: &mut Report,
     history: &History,
     choice: &Choice,
@@ -160,7 +165,7 @@ fn object_to_tolerated(
 }
 
 /// Makes the verdict `unknown`, because it depends on how the history is read.
-pub fn withhold(report: &mut Report, reason: String, hint: &str) {
+pub(crate) fn withhold(report: &mut Report, reason: String, hint: &str) {
     for check in (report.checks.iter_mut()).filter(|it| it.verdict == Verdict::Invalid) {
         check.verdict = Verdict::Unknown;
     }
@@ -239,7 +244,7 @@ fn stricter(
 }
 
 /// Points from one of our workloads to another tool's of the same name.
-pub fn namesake(name: &str) -> Option<String> {
+pub(crate) fn namesake(name: &str) -> Option<String> {
     let row = foreign::find(name)?;
     Some(format!(
         "{name} is Whitewater's own workload: --workload {row} is the other tool's"
@@ -247,7 +252,7 @@ pub fn namesake(name: &str) -> Option<String> {
 }
 
 /// Puts a check first, so that it leads among those with its verdict.
-pub fn add(report: &mut Report, check: Check) {
+pub(crate) fn add(report: &mut Report, check: Check) {
     let checks = [vec![check], std::mem::take(&mut report.checks)].concat();
     let counterexample = report.counterexample.take();
     *report = Report::new(report.operations, report.keys, checks, counterexample);

@@ -17,7 +17,7 @@ use crate::plan::criteria::Criteria;
 const HEADING: &str = "Your own log (see `whitewater docs records`)";
 
 /// What can be asked of a history without real time.
-pub const UNTIMED_HINT: &str =
+pub(crate) const UNTIMED_HINT: &str =
     "--check rw-register with a --consistency-model such as serializable";
 
 /// The endings of the files in a folder that are logs. EDN beside the others was converted from them.
@@ -94,7 +94,7 @@ fn mapping(source: &Source<'_>) -> Result<Mapping> {
 }
 
 /// Returns true if the options or a folder rule out a history in one of our own formats.
-pub fn are_asked_for(source: &Source<'_>) -> bool {
+pub(crate) fn are_asked_for(source: &Source<'_>) -> bool {
     let is_mapped = !mapping(source).is_ok_and(|it| !it.is_given());
     is_mapped || !source.options.more_files.is_empty() || history_file(source.file).is_err()
 }
@@ -104,7 +104,7 @@ pub fn are_asked_for(source: &Source<'_>) -> bool {
 /// # Errors
 ///
 /// Fails if one is unreadable or malformed, or does not fit the options.
-pub fn open(source: &Source<'_>) -> Result<(History, Format)> {
+pub(crate) fn open(source: &Source<'_>) -> Result<(History, Format)> {
     let (name, mapping) = (source.options.format.as_str(), mapping(source)?);
     let layout = Layout::ALL.iter().copied().find(|it| it.name() == name);
     let mut named = None;
@@ -190,7 +190,11 @@ fn files_in(folder: &Path, endings: &[&str]) -> Vec<PathBuf> {
 /// # Errors
 ///
 /// The message says what is lacking.
-pub fn require(history: &History, origin: Option<&Origin>, criteria: &Criteria) -> Result<()> {
+pub(crate) fn require(
+    history: &History,
+    origin: Option<&Origin>,
+    criteria: &Criteria,
+) -> Result<()> {
     let has_model = criteria.model.is_some() || criteria.program.is_some();
     let are_transactions = criteria.analyses.iter().all(|it| it.is_of_transactions());
     if !history.events.has_real_time() && (has_model || !are_transactions) {
@@ -236,7 +240,7 @@ fn twin_key(history: &History) -> Option<i64> {
 }
 
 /// Returns what the verdict rests on, and the file and line of the operations that it names.
-pub fn details(origin: &Origin, history: &History, report: &Report) -> Vec<String> {
+pub(crate) fn details(origin: &Origin, history: &History, report: &Report) -> Vec<String> {
     let core = report.counterexample.iter().flat_map(|it| &it.core);
     let findings = report.checks.iter().filter_map(|it| it.findings.as_ref());
     let anomalies = findings

@@ -27,7 +27,7 @@ const SPELLINGS: [(&str, &str); 6] = [
 /// # Errors
 ///
 /// Fails if there are no operations, or if no row fits them.
-pub fn of(test: &Test, history: &History) -> Result<(Vec<&'static Row>, &'static str)> {
+pub(crate) fn of(test: &Test, history: &History) -> Result<(Vec<&'static Row>, &'static str)> {
     let seen = Seen::of(history);
     if seen.operations.is_empty() {
         return Err(Error::usage("the run has no operations"));
@@ -121,7 +121,7 @@ impl<'a> Seen<'a> {
 }
 
 /// Gives the criteria the settings that the test was run with.
-pub fn apply_options(test: &Test, row: Option<&Row>, criteria: &mut Criteria) {
+pub(crate) fn apply_options(test: &Test, row: Option<&Row>, criteria: &mut Criteria) {
     let is_set = |flag: &str| test.option(flag) == ["true"];
     criteria.linearizable = is_set("linearizable");
     criteria.negative_balances = is_set("negative-balances");
@@ -140,7 +140,7 @@ pub fn apply_options(test: &Test, row: Option<&Row>, criteria: &mut Criteria) {
 /// # Errors
 ///
 /// Fails if a model is not known.
-pub fn consistency(test: &Test, row: Option<&Row>) -> Result<Vec<String>> {
+pub(crate) fn consistency(test: &Test, row: Option<&Row>) -> Result<Vec<String>> {
     let mut models = test.option("consistency-models").to_vec();
     if models.is_empty() {
         models = test.option("expected-consistency-model").to_vec();

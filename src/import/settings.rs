@@ -12,7 +12,7 @@ use crate::plan::criteria::Criteria;
 /// # Errors
 ///
 /// Fails if no check would use an option, because the verdict would promise too much.
-pub fn apply(options: &CheckOptions, criteria: &mut Criteria) -> Result<()> {
+pub(crate) fn apply(options: &CheckOptions, criteria: &mut Criteria) -> Result<()> {
     let has_set_full = criteria.analyses.contains(&Analysis::SetFull);
     let has_kafka = criteria.analyses.contains(&Analysis::Kafka);
     let of_bank = criteria.has_check_of(Object::Bank);

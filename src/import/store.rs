@@ -20,7 +20,7 @@ use workloads::foreign;
 use crate::notes::Note;
 
 /// Jepsen's history file names, most detailed first.
-pub const FILES: [&str; 3] = ["history.edn", "history.txt", LOG];
+pub(crate) const FILES: [&str; 3] = ["history.edn", "history.txt", LOG];
 const LOG: &str = "jepsen.log";
 
 /// The links to the test that ended last, and to the one that began last.
@@ -40,7 +40,7 @@ const OF_THE_RUN: [&str; 4] = ["stats", "availability", "net", "exceptions"];
 /// What a store says of a test. `convert` keeps it as a note.
 #[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Test {
+pub(crate) struct Test {
     /// The words of each of the [`OPTIONS`] that it was run with.
     options: BTreeMap<String, Vec<String>>,
     /// Whether its log lists the options, so that a missing one was not given.
@@ -69,7 +69,7 @@ impl Test {
     }
 
     /// Reads the files around a history. What is missing or unreadable says nothing.
-    pub fn around(file: &Path) -> Test {
+    pub(crate) fn around(file: &Path) -> Test {
         let [log, results] = Test::files_around(file);
         let run = log.parent().unwrap_or(&log);
         let mut test = Test {
@@ -87,7 +87,7 @@ impl Test {
     }
 
     /// Returns the words of an option's value. A flag has the word `true`.
-    pub fn option(&self, name: &str) -> &[String] {
+    pub(crate) fn option(&self, name: &str) -> &[String] {
         self.options.get(name).map_or(&[], Vec::as_slice)
     }
 
@@ -169,12 +169,12 @@ fn start_of(file: &Path, bytes_max: u64) -> String {
 }
 
 /// Returns whether a file has one of the names under which Jepsen stores a history.
-pub fn is_history(file: &Path) -> bool {
+pub(crate) fn is_history(file: &Path) -> bool {
     FILES.contains(&name(file).trim_end_matches(".gz"))
 }
 
 /// Finds the history in a run's folder, or that of the latest run of a test or a store.
-pub fn history_in(folder: &Path) -> Option<PathBuf> {
+pub(crate) fn history_in(folder: &Path) -> Option<PathBuf> {
     let linked = |test: &Path| LINKS.iter().find_map(|link| file_in(&test.join(link)));
     // Archives and copies often lose the links, or keep nothing else.
     let newest = || {

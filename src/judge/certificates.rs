@@ -21,7 +21,7 @@ const OPERATION_BYTES_MAX: u64 = 22;
 
 /// Why a certificate cannot be read.
 #[derive(Debug, thiserror::Error)]
-pub enum FileError {
+pub(crate) enum FileError {
     /// An I/O operation failed.
     #[error("failed to read {}: {source}", path.display())]
     Io {
@@ -44,7 +44,7 @@ pub enum FileError {
 
 /// An error from writing a new certificate.
 #[derive(Debug, thiserror::Error)]
-pub enum WriteError {
+pub(crate) enum WriteError {
     /// The file could not be written.
     #[error(transparent)]
     File(#[from] basics::Error),
@@ -73,7 +73,7 @@ pub(crate) fn write(
 ///
 /// # Errors
 /// Fails if the certificate is rejected or unreadable, or the history does not fit the model.
-pub fn verify(
+pub(crate) fn verify(
     path: &Path,
     operations: &Operations<'_>,
     model: &ModelOptions,

@@ -110,7 +110,7 @@ pub(super) enum Method {
 }
 
 impl Checker {
-    pub fn run(
+    pub(crate) fn run(
         &self,
         record: &Record<'_>,
         search: &mut Search<'_>,
@@ -130,7 +130,7 @@ impl Checker {
     }
 
     /// Gives a final result the concern that this check states for its verdict.
-    pub fn rank(&self, result: Check) -> Check {
+    pub(crate) fn rank(&self, result: Check) -> Check {
         match self.concern {
             Some((verdict, concern)) if verdict == result.verdict => result.with_concern(concern),
             _ => result,
@@ -164,7 +164,7 @@ pub(super) struct Search<'a> {
 }
 
 impl<'a> Search<'a> {
-    pub fn new(start: Instant, limits: &'a Limits, cancel: &'a Cancel) -> Self {
+    pub(crate) fn new(start: Instant, limits: &'a Limits, cancel: &'a Cancel) -> Self {
         Search {
             start,
             limits,
@@ -177,7 +177,7 @@ impl<'a> Search<'a> {
     }
 
     /// Returns the limits without the time that has passed.
-    pub fn left(&self) -> Limits {
+    pub(crate) fn left(&self) -> Limits {
         Limits {
             time_ms: self.limits.time_ms.saturating_sub(ms(self.start.elapsed())),
             ..*self.limits

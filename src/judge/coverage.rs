@@ -16,7 +16,7 @@ use crate::notes::roles::Roles;
 
 /// A leader change is attributed to a fault that is active or was healed at most this long before.
 /// Elections take time and are observed with a delay.
-pub const AFTERMATH_MS: u64 = 1_000;
+const AFTERMATH_MS: u64 = 1_000;
 
 /// The coverage of one fault kind.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -35,13 +35,13 @@ pub struct KindCoverage {
 
 impl KindCoverage {
     /// Returns whether a fault of this kind took effect while an operation was in flight.
-    pub fn is_exercised(&self) -> bool {
+    pub(crate) fn is_exercised(&self) -> bool {
         self.effective > 0 && self.overlapped > 0
     }
 }
 
 /// Returns the coverage of each injected fault kind, sorted by name.
-pub fn coverage(history: &History) -> Vec<KindCoverage> {
+pub(crate) fn coverage(history: &History) -> Vec<KindCoverage> {
     among(
         &history.operations(),
         &history.faults(),

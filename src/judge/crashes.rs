@@ -62,7 +62,7 @@ pub(crate) struct Incident<'a> {
 
 impl<'a> Incident<'a> {
     /// Returns all incidents of a run, in order of time.
-    pub fn all(nemesis: &[Event], faults: &'a [FaultSpan]) -> Vec<Self> {
+    pub(crate) fn all(nemesis: &[Event], faults: &'a [FaultSpan]) -> Vec<Self> {
         let (mut logged, mut exits) = (Vec::new(), Vec::from_iter(NodeExit::all(nemesis)));
         for Noted {
             index,
@@ -105,7 +105,7 @@ impl<'a> Incident<'a> {
         all
     }
 
-    pub fn is_named_by(&self, entry: &Accepted, faults: &[FaultSpan]) -> bool {
+    pub(crate) fn is_named_by(&self, entry: &Accepted, faults: &[FaultSpan]) -> bool {
         accepted::names(
             entry,
             &SymptomKind::Crash.with_site(self.identity()),
@@ -206,12 +206,12 @@ impl<'a> Incident<'a> {
     }
 
     /// Returns whether a restart followed it, and nothing else needs to be said of it.
-    pub fn is_counted_as_restart(&self) -> bool {
+    pub(crate) fn is_counted_as_restart(&self) -> bool {
         self.note.restarted.is_some() && self.standing > Standing::Unexplained
     }
 
     /// Returns the pattern for `crashes.tolerate` that matches it.
-    pub fn pattern(&self) -> Option<String> {
+    pub(crate) fn pattern(&self) -> Option<String> {
         match self.note.crash.as_ref().or(self.note.error.as_ref()) {
             Some(crash) => Some(pattern_for(&crash.to_string())),
             None => Some(format!(r"^exit status {}\b", self.note.code?)),
@@ -219,7 +219,7 @@ impl<'a> Incident<'a> {
     }
 
     /// Says what happened, in one line.
-    pub fn headline(&self) -> String {
+    pub(crate) fn headline(&self) -> String {
         match (&self.note.crash, self.note.code) {
             (Some(crash), Some(_)) => format!("{} crashed: {crash}", self.note.node),
             (Some(crash), None) => format!("{} reported {crash}", self.note.node),
@@ -228,7 +228,7 @@ impl<'a> Incident<'a> {
     }
 
     /// Returns what it shares with its other occurrences, on any node and in any run.
-    pub fn identity(&self) -> String {
+    pub(crate) fn identity(&self) -> String {
         match (&self.note.crash, self.note.code) {
             (Some(crash), _) => crash.identity(),
             (None, Some(code)) => format!("exit status {code}"),
@@ -298,7 +298,7 @@ pub(crate) struct CrashCount {
 }
 
 impl CrashCount {
-    pub fn of(history: &History) -> Vec<Self> {
+    pub(crate) fn of(history: &History) -> Vec<Self> {
         if history.header.run.is_none() {
             return Vec::new();
         }
@@ -315,7 +315,7 @@ impl CrashCount {
     }
 
     /// Adds up equal crashes. The gravest come first.
-    pub fn sum(counts: impl Iterator<Item = Self>) -> Vec<Self> {
+    pub(crate) fn sum(counts: impl Iterator<Item = Self>) -> Vec<Self> {
         let mut sums: BTreeMap<_, u64> = BTreeMap::new();
         for CrashCount {
             identity,

@@ -34,7 +34,7 @@ use crate::notes::{Note, Noted};
 use crate::symptom::{Fingerprint, Symptom, SymptomKind};
 use crate::units::{amount, seconds};
 pub(crate) use cause::UNKNOWN;
-pub use cause::{Cause, diagnose};
+pub(crate) use cause::{Cause, diagnose};
 pub(crate) use finding::Finding;
 use invariant::Broken;
 use line::Line;
@@ -62,7 +62,7 @@ pub(crate) struct Diagnosis {
 impl Diagnosis {
     /// Returns `None` unless the history is that of an invalid run. Other tools' histories say
     /// nothing about the cluster.
-    pub fn of(history: &History, report: &Report) -> Option<Self> {
+    pub(crate) fn of(history: &History, report: &Report) -> Option<Self> {
         Diagnosis::of_scene(&scene_of(history, report)?)
     }
 
@@ -107,7 +107,7 @@ impl Diagnosis {
         })
     }
 
-    pub fn fingerprint(&self) -> Fingerprint {
+    pub(crate) fn fingerprint(&self) -> Fingerprint {
         Fingerprint {
             symptom: self.symptom.clone(),
             invariant: self.invariant.as_ref().map(|broken| broken.name.clone()),
@@ -115,14 +115,14 @@ impl Diagnosis {
     }
 
     /// Returns a sentence for each quoted line of a log.
-    pub fn quotes(&self) -> impl Iterator<Item = String> {
+    pub(crate) fn quotes(&self) -> impl Iterator<Item = String> {
         self.log_errors
             .iter()
             .map(|line| format!("New in the logs at {}, {}", line.time(), line.text))
     }
 
     /// Returns the sentences that follow the story.
-    pub fn notes(&self) -> Vec<String> {
+    pub(crate) fn notes(&self) -> Vec<String> {
         let is_the_symptom =
             |broken: &&Broken| self.story.iter().any(|line| line.text == broken.text);
         let invariant = self

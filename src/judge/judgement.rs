@@ -72,7 +72,7 @@ impl Judged {
 ///
 /// # Errors
 /// Fails if the model does not support an operation or the initial value, or if its program fails.
-pub fn judge(
+pub(crate) fn judge(
     history: &History,
     criteria: &Criteria,
     limits: &Limits,
@@ -190,7 +190,7 @@ pub(crate) fn limits(plan: &Plan) -> Limits {
 
 /// Returns the unexercised fault kinds if they are the only obstacle to a valid verdict. A kind is
 /// exercised if it took effect while an operation was in flight.
-pub fn lacking_kinds(history: &History, judged: &Judged) -> Vec<String> {
+pub(crate) fn lacking_kinds(history: &History, judged: &Judged) -> Vec<String> {
     lacking_with(history, judged, Contention::Together).unwrap_or_default()
 }
 

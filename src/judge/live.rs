@@ -63,7 +63,7 @@ pub struct Findings {
 
 /// A handle to a running live check.
 #[derive(Debug)]
-pub struct LiveCheck {
+pub(crate) struct LiveCheck {
     findings: Arc<Mutex<Findings>>,
     is_over: Arc<AtomicBool>,
     thread: Option<JoinHandle<()>>,
@@ -99,7 +99,7 @@ impl LiveCheck {
     }
 
     /// Forwards a notice to `watch`, adding the live check's results so far.
-    pub fn pass_on(&mut self, notice: &Notice, watch: &mut dyn FnMut(&Notice)) {
+    pub(crate) fn pass_on(&mut self, notice: &Notice, watch: &mut dyn FnMut(&Notice)) {
         if matches!(notice, Notice::Finished { .. }) {
             self.join();
             self.report_violation(watch);
@@ -118,7 +118,7 @@ impl LiveCheck {
     }
 
     /// Waits for the check to finish and returns its findings. Call this after the run.
-    pub fn finish(mut self) -> Findings {
+    pub(crate) fn finish(mut self) -> Findings {
         self.join();
         self.findings.lock().clone()
     }
@@ -169,7 +169,7 @@ impl LiveCheck {
 
 /// Compares the final verdict with the live check. An unconfirmed live violation adds an `unknown`
 /// check, so it is never ignored.
-pub fn confirm(judged: Judged, findings: &Findings) -> Judged {
+pub(crate) fn confirm(judged: Judged, findings: &Findings) -> Judged {
     let Some(violation) = &findings.violation else {
         return judged;
     };

@@ -128,7 +128,6 @@ fn unsynced_names(loss: &Losses) -> Option<String> {
                 made.retain(|name| name != path);
                 None
             }
-            _ => None,
         };
         made.extend(name.filter(|name| !made.contains(name)));
     }

@@ -97,7 +97,7 @@ pub(crate) enum Moment {
 
 impl Until {
     /// Returns the moments to try, the best first. Only some need the run to be `judged`.
-    pub fn moments(
+    pub(crate) fn moments(
         &self,
         judged: impl FnOnce() -> Result<(History, Report)>,
     ) -> Result<Vec<Moment>> {
@@ -140,7 +140,7 @@ impl Until {
 
 impl Moment {
     /// Returns the moments of an invalid run, led by those that are nearest to its cause.
-    pub fn of_failure(history: &History, report: &Report) -> Vec<Self> {
+    pub(crate) fn of_failure(history: &History, report: &Report) -> Vec<Self> {
         if report.verdict != Verdict::Invalid {
             return Vec::new();
         }
@@ -232,7 +232,7 @@ impl Moment {
     }
 
     /// Returns whether one thread is at work in it.
-    pub fn has_thread(&self) -> bool {
+    pub(crate) fn has_thread(&self) -> bool {
         !matches!(self, Moment::Time { .. })
     }
 }

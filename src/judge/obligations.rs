@@ -102,7 +102,7 @@ pub(crate) struct Account {
 
 impl Account {
     /// Returns one for each obligation that these results are about.
-    pub fn all(results: &[Check]) -> Vec<Self> {
+    pub(crate) fn all(results: &[Check]) -> Vec<Self> {
         let accounts = results.iter().filter_map(|result| {
             let status = match result.verdict {
                 Verdict::Valid if result.reason.is_none() => Status::Discharged,

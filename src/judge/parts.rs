@@ -27,14 +27,14 @@ pub(crate) const NAME: &str = "parts";
 const MEMORY_BYTES: u64 = 1 << 30;
 
 /// Returns the memory that decides whether a history is split.
-pub fn memory_bytes(limits: &Limits) -> u64 {
+pub(crate) fn memory_bytes(limits: &Limits) -> u64 {
     limits.memory_bytes.min(MEMORY_BYTES)
 }
 
 /// Judges the parts in order, up to the first with a violation in its operations.
 /// The limits apply to each part. Returns the last part that was judged, for
 /// reports, and the verdict on all.
-pub fn judge_parts(
+pub(crate) fn judge_parts(
     mut parts: Parts,
     criteria: &Criteria,
     limits: &Limits,

@@ -16,7 +16,7 @@ pub(crate) struct Promise {
 
 impl Promise {
     /// Returns the requested models, or else those recorded in the history.
-    pub fn of(criteria: &Criteria, nemesis: &[Event]) -> Self {
+    pub(crate) fn of(criteria: &Criteria, nemesis: &[Event]) -> Self {
         let models = criteria.consistency.clone();
         if models.is_empty() {
             return Promise::recorded(nemesis);
@@ -27,7 +27,7 @@ impl Promise {
         }
     }
 
-    pub fn recorded(nemesis: &[Event]) -> Self {
+    fn recorded(nemesis: &[Event]) -> Self {
         let Some(noted) = setup::Consistency::last(nemesis).and_then(|noted| noted.ok()) else {
             return Promise::default();
         };

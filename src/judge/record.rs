@@ -69,7 +69,7 @@ impl Conventions {
 }
 
 impl<'a> Record<'a> {
-    pub fn new(history: &'a History, criteria: &'a Criteria) -> Self {
+    pub(crate) fn new(history: &'a History, criteria: &'a Criteria) -> Self {
         let run = history.header.run.as_ref();
         let nemesis: Vec<Event> = history.events.nemesis().collect();
         Record {
@@ -86,43 +86,43 @@ impl<'a> Record<'a> {
     }
 
     /// Whether Whitewater recorded the history, so that it also tells about the cluster.
-    pub fn is_run(&self) -> bool {
+    pub(crate) fn is_run(&self) -> bool {
         self.run.is_some()
     }
 
     /// Whether the user's tests drove the cluster without clients, so that there are no operations.
-    pub fn has_only_tests(&self) -> bool {
+    pub(crate) fn has_only_tests(&self) -> bool {
         self.run.is_some_and(|it| it.clients == 0) && self.has::<Tests>()
     }
 
     /// Whether this operation is the one by which the run's workload reads a key.
-    pub fn is_read(&self, operation: &Operation) -> bool {
+    pub(crate) fn is_read(&self, operation: &Operation) -> bool {
         self.read == Some(&*operation.f)
     }
 
     /// Whether this is a run with a note of this kind, even a malformed one.
-    pub fn has<N: Note>(&self) -> bool {
+    pub(crate) fn has<N: Note>(&self) -> bool {
         self.is_run() && self.nemesis.iter().any(|event| &*event.f == N::NAME)
     }
 
     /// Returns the last note of a kind, or `None` if that is missing or malformed.
-    pub fn note<N: Note>(&self) -> Option<N> {
+    pub(crate) fn note<N: Note>(&self) -> Option<N> {
         N::last(&self.nemesis)?.ok()
     }
 
     /// Returns all notes of a kind, in order.
-    pub fn notes<N: Note>(&self) -> impl Iterator<Item = Noted<N>> {
+    pub(crate) fn notes<N: Note>(&self) -> impl Iterator<Item = Noted<N>> {
         N::all(&self.nemesis)
     }
 
     /// Returns the nodes of the main group. Empty if another tool recorded the history.
-    pub fn main_nodes(&self) -> Vec<String> {
+    pub(crate) fn main_nodes(&self) -> Vec<String> {
         let main = self.groups.iter().find(|it| it.is_main).zip(self.run);
         main.map_or_else(Vec::new, |(group, run)| group.among(&run.nodes))
     }
 
     /// Returns the counts of the nodes' messages. They are empty unless the run routed them.
-    pub fn messages(&self) -> MessageCounts {
+    pub(crate) fn messages(&self) -> MessageCounts {
         let noted = self.note().filter(|_| self.is_run());
         noted.map_or_else(MessageCounts::default, |Messages(all)| {
             MessageCounts::of(&all)
@@ -130,7 +130,7 @@ impl<'a> Record<'a> {
     }
 
     /// Counts the keys, given the number of parts that a model has judged.
-    pub fn keys(&self, parts: Option<u64>) -> u64 {
+    pub(crate) fn keys(&self, parts: Option<u64>) -> u64 {
         match parts {
             // The model of sets judges elements, or all sets as one.
             Some(parts)
@@ -149,6 +149,6 @@ impl<'a> Record<'a> {
 }
 
 /// Returns the event index by which the nodes have had time to converge.
-pub fn settled_index(nemesis: &[Event]) -> Option<u64> {
+pub(crate) fn settled_index(nemesis: &[Event]) -> Option<u64> {
     Settled::last(nemesis).map(|noted| noted.index)
 }

@@ -77,7 +77,7 @@ pub(super) struct Missed {
 }
 
 impl Missed {
-    pub fn recovery(stall: Option<Stall>, basis: Basis) -> Self {
+    pub(crate) fn recovery(stall: Option<Stall>, basis: Basis) -> Self {
         let setting = "`recovery_limit_ms` under [ready], or --recovery-limit";
         Missed {
             stall,
@@ -86,7 +86,7 @@ impl Missed {
         }
     }
 
-    pub fn settling(stall: Option<Stall>, basis: Basis) -> Self {
+    pub(crate) fn settling(stall: Option<Stall>, basis: Basis) -> Self {
         let setting = "`settle_ms` under [replicas], or --recovery-limit";
         Missed {
             stall,
@@ -98,7 +98,7 @@ impl Missed {
     /// Decides whether a violation stands that more time could have avoided. It does if the machine gave
     /// the nodes that time, and the limit was declared or follows from an election timeout. The run
     /// itself may have measured one.
-    pub fn judge(self, record: &Record<'_>, check: Check) -> Check {
+    pub(crate) fn judge(self, record: &Record<'_>, check: Check) -> Check {
         let Some(reason) = violated(&check).and(check.reason.as_ref()) else {
             return check;
         };

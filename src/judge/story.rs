@@ -18,7 +18,7 @@ pub(crate) struct Story {
 
 impl Story {
     /// Begins a run of three nodes in which these kinds of faults are scheduled.
-    pub fn run(system: &str, workload: &str, model: &str, faults: &[&str]) -> Self {
+    pub(crate) fn run(system: &str, workload: &str, model: &str, faults: &[&str]) -> Self {
         let mut story = Story::foreign();
         story.history.header.run = Some(RunInfo {
             system: system.into(),
@@ -33,7 +33,7 @@ impl Story {
     }
 
     /// Begins a history that another tool recorded.
-    pub fn foreign() -> Self {
+    pub(crate) fn foreign() -> Self {
         Story {
             history: History::default(),
             now_ms: 0,
@@ -41,7 +41,7 @@ impl Story {
     }
 
     /// Adds the steps. A line that is indented further continues the one before it.
-    pub fn tell(mut self, steps: &str) -> History {
+    pub(crate) fn tell(mut self, steps: &str) -> History {
         let steps = textwrap::dedent(steps).replace("\n ", " ");
         for step in steps.lines().filter(|step| !step.is_empty()) {
             self.now_ms += STEP_MS;

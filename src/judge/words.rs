@@ -15,7 +15,7 @@ pub(crate) fn describe_in(
 
 /// Describes an operation: `read → 5`, `write 5`, `cas 5 to 6 → true`, `pop → nil`, `acquire → 7`.
 /// Omits a result that is only an acknowledgement.
-pub fn describe_operation(operation: &Operation) -> String {
+pub(crate) fn describe_operation(operation: &Operation) -> String {
     let input = match (&*operation.f, &operation.input) {
         ("cas", Value::List(pair)) if pair.len() == 2 => format!(" {} to {}", pair[0], pair[1]),
         (_, Value::Nil) => String::new(),

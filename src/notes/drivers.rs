@@ -40,7 +40,7 @@ impl Note for TestEnded {
 
 impl TestEnded {
     /// Returns the time in which each start of a test ran.
-    pub fn spans_ns(nemesis: impl IntoIterator<Item: Borrow<Event>>) -> Vec<Range<u64>> {
+    pub(crate) fn spans_ns(nemesis: impl IntoIterator<Item: Borrow<Event>>) -> Vec<Range<u64>> {
         let spans = TestEnded::all(nemesis)
             .filter_map(|it| Some(it.note.ok()?.began_ms.saturating_mul(1_000_000)..it.time_ns));
         spans.collect()

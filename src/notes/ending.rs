@@ -223,9 +223,9 @@ impl Note for Stacks {
 
 impl Stacks {
     /// The file of the run folder that has every thread.
-    pub const FILE: &str = "stacks.txt";
+    pub(crate) const FILE: &str = "stacks.txt";
 
-    pub fn sentences(&self) -> impl Iterator<Item = String> {
+    pub(crate) fn sentences(&self) -> impl Iterator<Item = String> {
         const CALLERS_MAX: usize = 3;
         let waiting = self.waiting.iter().filter_map(|threads| {
             let (innermost, callers) = threads.frames.split_first()?;

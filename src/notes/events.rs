@@ -49,12 +49,12 @@ pub(crate) struct Step {
 impl Step {
     /// Returns the main group's steps among nemesis events, without the malformed ones. The elections
     /// of several Raft groups are left out, since they would read as those of one.
-    pub fn all(nemesis: &[histories::Event]) -> Vec<Step> {
+    pub(crate) fn all(nemesis: &[histories::Event]) -> Vec<Step> {
         Step::of_one_raft_group(nemesis, &Group::main(nemesis))
     }
 
     /// Like [`Step::all`], for any group.
-    pub fn of_one_raft_group(nemesis: &[histories::Event], group: &Group) -> Vec<Step> {
+    pub(crate) fn of_one_raft_group(nemesis: &[histories::Event], group: &Group) -> Vec<Step> {
         let mut steps = Step::of_group(nemesis, group);
         if Step::by_raft_group(&steps).keys().flatten().count() > 1 {
             steps.retain(|step| step.logged.raft_group.is_none() || step.logged.term.is_none());
@@ -63,7 +63,7 @@ impl Step {
     }
 
     /// Splits steps by their Raft group. There is always an entry for those that name none.
-    pub fn by_raft_group(steps: &[Step]) -> BTreeMap<Option<&str>, Vec<Step>> {
+    pub(crate) fn by_raft_group(steps: &[Step]) -> BTreeMap<Option<&str>, Vec<Step>> {
         let mut groups = BTreeMap::from([(None, Vec::new())]);
         for step in steps {
             let group = groups.entry(step.logged.raft_group.as_deref());
@@ -73,7 +73,7 @@ impl Step {
     }
 
     /// Within a declared Raft group, the steps name none, as if it were the only one.
-    pub fn of_group(nemesis: &[histories::Event], group: &Group) -> Vec<Step> {
+    pub(crate) fn of_group(nemesis: &[histories::Event], group: &Group) -> Vec<Step> {
         let steps = Logged::all(nemesis).filter_map(|noted| {
             let at_ns = noted.time_ns;
             noted.ok().map(|logged| Step { at_ns, logged })
@@ -91,7 +91,7 @@ impl Step {
     }
 
     /// Returns the earliest time at which its line can have been written.
-    pub fn earliest_ns(&self) -> u64 {
+    pub(crate) fn earliest_ns(&self) -> u64 {
         let age_ns = self.logged.age_ms.saturating_mul(1_000_000);
         self.at_ns.saturating_sub(age_ns)
     }

@@ -25,13 +25,13 @@ impl Note for DiskGaps {
 }
 
 impl DiskGaps {
-    pub fn lines(&self) -> impl Iterator<Item = String> {
+    pub(crate) fn lines(&self) -> impl Iterator<Item = String> {
         (self.0.iter())
             .map(|(gap, nodes)| format!("Whitewater's disk on {} {gap}", nodes.join(", ")))
     }
 
     /// Names the calls that were refused, as a possible cause of a failure.
-    pub fn into_suspicion(mut self) -> Option<String> {
+    pub(crate) fn into_suspicion(mut self) -> Option<String> {
         self.0.remove(&DiskGap::NoRelay);
         let refusals = Vec::from_iter(self.lines()).join("; ");
         (!refusals.is_empty()).then(|| {

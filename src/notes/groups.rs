@@ -77,7 +77,7 @@ impl Group {
 
     /// Returns the groups among nemesis events, at least one. Each is seen in the Raft group that the
     /// faults aimed at.
-    pub fn all(nemesis: &[Event]) -> Vec<Group> {
+    pub(crate) fn all(nemesis: &[Event]) -> Vec<Group> {
         let noted = Groups::all(nemesis).next().and_then(|it| it.ok());
         let mut all = noted
             .filter(|it| !it.0.is_empty())
@@ -92,7 +92,7 @@ impl Group {
     }
 
     /// Returns these nodes as each declared Raft group sees them, or else once.
-    pub fn in_each_raft_group(&self) -> Vec<Group> {
+    pub(crate) fn in_each_raft_group(&self) -> Vec<Group> {
         let names = self.raft_groups.iter().cloned();
         match Vec::from_iter(names.map(|name| self.seen(Within::One(name)))) {
             each if each.is_empty() => vec![self.clone()],
@@ -101,7 +101,7 @@ impl Group {
     }
 
     /// Like `in_each_raft_group`, and once more for the Raft groups that only the logs name.
-    pub fn in_all_raft_groups(&self) -> Vec<Group> {
+    pub(crate) fn in_all_raft_groups(&self) -> Vec<Group> {
         let mut all = self.in_each_raft_group();
         if !self.raft_groups.is_empty() {
             all.push(self.seen(Within::AllBut(self.raft_groups.clone())));
@@ -109,7 +109,7 @@ impl Group {
         all
     }
 
-    pub fn seen(&self, within: Within) -> Group {
+    pub(crate) fn seen(&self, within: Within) -> Group {
         Group {
             within,
             ..self.clone()
@@ -117,19 +117,19 @@ impl Group {
     }
 
     /// Returns the declared Raft group in which it is seen.
-    pub fn raft_group(&self) -> Option<&str> {
+    pub(crate) fn raft_group(&self) -> Option<&str> {
         match &self.within {
             Within::One(name) => Some(name),
             _ => None,
         }
     }
 
-    pub fn label(&self) -> Option<String> {
+    pub(crate) fn label(&self) -> Option<String> {
         label(self.name.as_deref(), self.raft_group())
     }
 
     /// Returns whether a note on this Raft group concerns it.
-    pub fn covers(&self, raft_group: Option<&String>) -> bool {
+    pub(crate) fn covers(&self, raft_group: Option<&String>) -> bool {
         match &self.within {
             Within::Any => true,
             Within::One(name) => raft_group == Some(name),
@@ -138,17 +138,17 @@ impl Group {
     }
 
     /// Returns the group whose leader is the system's.
-    pub fn main(nemesis: &[Event]) -> Group {
+    pub(crate) fn main(nemesis: &[Event]) -> Group {
         let main = Group::all(nemesis).into_iter().find(|it| it.is_main);
         main.unwrap_or(Group::ONLY)
     }
 
-    pub fn has(&self, node: &str) -> bool {
+    pub(crate) fn has(&self, node: &str) -> bool {
         self.name.is_none() || self.nodes.iter().any(|it| it == node)
     }
 
     /// Returns those of a run's nodes that are its own.
-    pub fn among(&self, nodes: &[String]) -> Vec<String> {
+    pub(crate) fn among(&self, nodes: &[String]) -> Vec<String> {
         nodes.iter().filter(|it| self.has(it)).cloned().collect()
     }
 }

@@ -27,7 +27,7 @@ impl Note for Recording {
 
 impl Recording {
     /// The first start lies before the history's time, and counts as its beginning.
-    pub fn history_ns(&self, disk_ns: u64) -> u64 {
+    pub(crate) fn history_ns(&self, disk_ns: u64) -> u64 {
         disk_ns.saturating_add_signed(-self.lead_ns)
     }
 }
@@ -51,7 +51,7 @@ impl Note for CrashImage {
 
 impl CrashImage {
     /// Returns the sentences that describe it.
-    pub fn sentences(&self) -> Vec<String> {
+    pub(crate) fn sentences(&self) -> Vec<String> {
         let CrashImage { node, window, .. } = self;
         let company = match &self.peers[..] {
             [] => String::new(),

@@ -50,14 +50,14 @@ pub(crate) struct NodeExit {
 
 impl NodeExit {
     /// Returns the error of a node's last start, if the run gave the node up after it.
-    pub fn error_at_start(nemesis: &[histories::Event], node: &str) -> Option<Crash> {
+    pub(crate) fn error_at_start(nemesis: &[histories::Event], node: &str) -> Option<Crash> {
         let exits = Self::all(nemesis).filter_map(|noted| noted.ok());
         let last = exits.filter(|exit| exit.node == node).last()?;
         last.failed_starts.and(last.error)
     }
 
     /// Returns how it ended, in one line. Earlier releases stored only the text.
-    pub fn summary(&self) -> &str {
+    pub(crate) fn summary(&self) -> &str {
         let stored = || self.text.split([';', '\n']).next();
         self.summary.as_deref().or_else(stored).unwrap_or_default()
     }

@@ -31,7 +31,7 @@ pub(crate) struct MessageCounts {
 
 impl MessageCounts {
     /// Reads the value of [`Messages`]. A malformed one counts nothing, and so excuses nothing.
-    pub fn of(messages: &Value) -> Self {
+    pub(crate) fn of(messages: &Value) -> Self {
         histories::from_value(messages).unwrap_or_default()
     }
 }

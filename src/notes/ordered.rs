@@ -9,19 +9,19 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 pub(crate) struct Ordered<T>(Vec<(String, T)>);
 
 impl<T> Ordered<T> {
-    pub fn push(&mut self, name: &str, value: T) {
+    pub(crate) fn push(&mut self, name: &str, value: T) {
         self.0.push((name.to_owned(), value));
     }
 
-    pub fn iter(&self) -> impl Iterator<Item = (&str, &T)> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&str, &T)> {
         self.0.iter().map(|(name, value)| (&**name, value))
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    pub fn get(&self, name: &str) -> Option<&T> {
+    pub(crate) fn get(&self, name: &str) -> Option<&T> {
         self.iter().find(|it| it.0 == name).map(|it| it.1)
     }
 }

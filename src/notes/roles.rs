@@ -118,7 +118,7 @@ fn as_text<'de, D: Deserializer<'de>>(field: D) -> Result<Option<String>, D::Err
 
 /// An observed change of leadership.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Leader {
+pub(crate) struct Leader {
     /// The time of the observation.
     pub at_ns: u64,
     /// The leader, or `None` if there was none.
@@ -129,7 +129,7 @@ pub struct Leader {
 
 /// A role that a node reported.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Role {
+pub(crate) struct Role {
     /// The time of the report.
     pub at_ns: u64,
     /// The node.
@@ -146,7 +146,7 @@ pub struct Role {
 
 /// A period in which several nodes claimed leadership.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Rivals {
+pub(crate) struct Rivals {
     /// The start of the period.
     pub from_ns: u64,
     /// The end of the period.
@@ -157,7 +157,7 @@ pub struct Rivals {
 
 /// The leaders and roles recorded in a history.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Roles {
+pub(crate) struct Roles {
     /// The leadership changes, without consecutive duplicates.
     pub leaders: Vec<Leader>,
     /// The reported roles, in time order.
@@ -168,13 +168,13 @@ pub struct Roles {
 
 impl Roles {
     /// Reads the roles from a history.
-    pub fn of(history: &History) -> Self {
+    pub(crate) fn of(history: &History) -> Self {
         let events: Vec<Event> = history.events.nemesis().collect();
         Roles::among(&events)
     }
 
     /// Reads the roles of the main group from nemesis events.
-    pub fn among(events: &[Event]) -> Self {
+    pub(crate) fn among(events: &[Event]) -> Self {
         Roles::of_group(events, &Group::main(events))
     }
 
@@ -235,7 +235,7 @@ impl Roles {
     }
 
     /// Returns the leader at `time_ns`, or `None` if there was no known leader.
-    pub fn leader_at(&self, time_ns: u64) -> Option<&Leader> {
+    pub(crate) fn leader_at(&self, time_ns: u64) -> Option<&Leader> {
         let known = self.leaders.iter().rev();
         let leader = known.into_iter().find(|leader| leader.at_ns <= time_ns)?;
         leader.node.is_some().then_some(leader)
@@ -243,7 +243,7 @@ impl Roles {
 
     /// Returns the times of leader changes. Neither the first leader nor a leader that reappears in
     /// the same term counts.
-    pub fn changes_ns(&self) -> Vec<u64> {
+    pub(crate) fn changes_ns(&self) -> Vec<u64> {
         let led: Vec<&Leader> = self.leaders.iter().filter(|it| it.node.is_some()).collect();
         let pairs = led.windows(2);
         let changes = pairs.filter(|pair| {
@@ -254,7 +254,7 @@ impl Roles {
     }
 
     /// Returns the periods in which several nodes claimed leadership.
-    pub fn rivals(&self) -> Vec<Rivals> {
+    pub(crate) fn rivals(&self) -> Vec<Rivals> {
         let mut leading: Vec<&Role> = Vec::new();
         let mut rivals: Vec<Rivals> = Vec::new();
         let mut is_open = false;
@@ -299,7 +299,7 @@ pub(crate) mod tests {
     use super::*;
 
     /// An event of the nemesis; they are 100 ms apart.
-    pub fn nemesis(index: u64, f: &str, value: Value) -> Event {
+    pub(crate) fn nemesis(index: u64, f: &str, value: Value) -> Event {
         Event {
             index,
             time_ns: index * 100_000_000,
@@ -316,7 +316,7 @@ pub(crate) mod tests {
 
     /// Parses role events, 100 ms apart: `n1 5*` leads in term 5, `n1 5` does not, and `n1 -` does
     /// not answer. `leader n1 5` and `leader none` are leader changes.
-    pub fn events(rows: &str, terms_are_kept: bool) -> Vec<Event> {
+    pub(crate) fn events(rows: &str, terms_are_kept: bool) -> Vec<Event> {
         let rows = rows.split("; ").map(str::trim);
         let event = |(index, row): (u64, &str)| {
             let words: Vec<&str> = row.split(' ').collect();

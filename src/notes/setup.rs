@@ -35,7 +35,7 @@ impl Note for OffChecks {
 impl OffChecks {
     /// Returns those of a history without one of these results. A trace is checked even if the
     /// definition does not announce it.
-    pub fn besides(results: &[Check], history: &History) -> Vec<OffCheck> {
+    pub(crate) fn besides(results: &[Check], history: &History) -> Vec<OffCheck> {
         let noted = OffChecks::all(history.events.nemesis()).next();
         let mut all = noted
             .and_then(|noted| noted.ok())

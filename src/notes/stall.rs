@@ -90,7 +90,7 @@ impl Rounds {
 
 impl Watch {
     /// Returns by how much a deadline is later for the time that the nodes have lost so far.
-    pub fn granted_ms(&self) -> u64 {
+    pub(crate) fn granted_ms(&self) -> u64 {
         match ms(self.rounds.lock().lost(Instant::now())).max(self.switch_ms()) {
             lost_ms @ SEVERE_MIN_MS.. => lost_ms.min(GRANTED_MAX_MS),
             _ => 0,
@@ -135,12 +135,12 @@ pub(crate) fn sync(file: &mut Option<File>, folder: &Path) -> io::Result<()> {
 
 impl Stall {
     /// Runs `wait` beside such a thread.
-    pub fn during<T>(wait: impl FnOnce() -> T) -> (T, Self) {
+    pub(crate) fn during<T>(wait: impl FnOnce() -> T) -> (T, Self) {
         Stall::watching(None, |_| wait())
     }
 
     /// Like `during`. The thread also uses the disk of `folder`, and `wait` can ask for the stall.
-    pub fn watching<T>(folder: Option<&Path>, wait: impl FnOnce(&Watch) -> T) -> (T, Self) {
+    pub(crate) fn watching<T>(folder: Option<&Path>, wait: impl FnOnce(&Watch) -> T) -> (T, Self) {
         let began = Instant::now();
         let watch = &Watch {
             rounds: Mutex::new(Rounds {
@@ -166,7 +166,7 @@ impl Stall {
 
     /// Whether a correct node could have missed its deadline. A node needs more of a processor than
     /// the probe, and so loses more time.
-    pub fn is_severe(self) -> bool {
+    pub(crate) fn is_severe(self) -> bool {
         self.stalled_ms >= SEVERE_MIN_MS.max(self.waited_ms / 3)
     }
 }

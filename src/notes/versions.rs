@@ -20,7 +20,7 @@ impl Note for Version {
 
 /// A period in which a node ran one version.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct VersionSpan {
+pub(crate) struct VersionSpan {
     /// The node.
     pub node: String,
     /// The version.
@@ -32,7 +32,7 @@ pub struct VersionSpan {
 }
 
 /// Returns the version spans, by node and then by time. Empty for a single-version run.
-pub fn versions(history: &History) -> Vec<VersionSpan> {
+pub(crate) fn versions(history: &History) -> Vec<VersionSpan> {
     let mut spans: Vec<VersionSpan> = Vec::new();
     for noted in Version::all(history.events.nemesis()) {
         let Ok(Version { node, version }) = noted.note else {
@@ -58,7 +58,7 @@ pub fn versions(history: &History) -> Vec<VersionSpan> {
 }
 
 /// Describes each node's versions, e.g. `3.4.23 until 5.21 s, then 3.5.1`.
-pub fn told(spans: &[VersionSpan]) -> Vec<(&str, String)> {
+pub(crate) fn told(spans: &[VersionSpan]) -> Vec<(&str, String)> {
     let mut nodes: Vec<(&str, String)> = Vec::new();
     for span in spans {
         match nodes.last_mut() {
@@ -73,7 +73,7 @@ pub fn told(spans: &[VersionSpan]) -> Vec<(&str, String)> {
 }
 
 /// Describes the nodes' versions at `time_ns`. Returns `None` for a single-version run.
-pub fn told_at(spans: &[VersionSpan], time_ns: u64) -> Option<String> {
+pub(crate) fn told_at(spans: &[VersionSpan], time_ns: u64) -> Option<String> {
     let at_ms = time_ns / 1_000_000;
     let is_then =
         |span: &&VersionSpan| span.from_ms <= at_ms && span.to_ms.is_none_or(|to| to > at_ms);

@@ -44,7 +44,7 @@ struct File {
 }
 
 impl Accepted {
-    pub fn read(file: &Path) -> Result<Vec<Self>, PlanError> {
+    pub(crate) fn read(file: &Path) -> Result<Vec<Self>, PlanError> {
         let read = || {
             let text = basics::read_text(file).map_err(|error| {
                 PlanError::new(format!("failed to read the accepted problems: {error}"))
@@ -59,7 +59,7 @@ impl Accepted {
     }
 
     /// Reads `NAME.accepted.toml` beside the definition `NAME.toml`, if there is one.
-    pub fn beside(definition: &Path) -> Result<Vec<Self>, PlanError> {
+    pub(crate) fn beside(definition: &Path) -> Result<Vec<Self>, PlanError> {
         let file = definition.with_extension("accepted.toml");
         if file.exists() {
             Accepted::read(&file)
@@ -69,7 +69,7 @@ impl Accepted {
     }
 
     /// Returns the narrowest entry that accepts a failure, if one can.
-    pub fn of(found: &Fingerprint, reason: &str) -> Option<Self> {
+    pub(crate) fn of(found: &Fingerprint, reason: &str) -> Option<Self> {
         let is_invariant = found.symptom.kind == SymptomKind::BrokenInvariant;
         let entry = Accepted {
             symptom: found.symptom.kind,
@@ -85,7 +85,7 @@ impl Accepted {
     }
 
     /// Returns the entry by which a campaign's further runs pass over a failure.
-    pub fn set_aside(found: &Fingerprint) -> Option<Self> {
+    pub(crate) fn set_aside(found: &Fingerprint) -> Option<Self> {
         let mut entry = Accepted::of(found, "the campaign has found it already, and fails for it")?;
         // One bug causes several anomalies of isolation, and all of them are one problem.
         entry
@@ -95,7 +95,7 @@ impl Accepted {
     }
 
     /// Says that it has matched nothing.
-    pub fn unmatched(&self) -> String {
+    pub(crate) fn unmatched(&self) -> String {
         format!(
             "the accepted problem \"{}\" matched nothing",
             self.fingerprint()
@@ -103,7 +103,7 @@ impl Accepted {
     }
 
     /// Writes it as it stands in a file.
-    pub fn to_toml(&self) -> String {
+    pub(crate) fn to_toml(&self) -> String {
         format!(
             "[[accepted]]\n{}",
             toml::to_string(self).unwrap_or_default()
@@ -111,12 +111,12 @@ impl Accepted {
     }
 
     /// Returns what qualifies a valid verdict, if any accepted problem showed.
-    pub fn caveat(shown: &BTreeSet<Accepted>) -> Option<String> {
+    pub(crate) fn caveat(shown: &BTreeSet<Accepted>) -> Option<String> {
         let names = Vec::from_iter(shown.iter().map(|entry| entry.fingerprint().to_string()));
         (!shown.is_empty()).then(|| format!("except for accepted problems: {}", names.join("; ")))
     }
 
-    pub fn fingerprint(&self) -> Fingerprint {
+    pub(crate) fn fingerprint(&self) -> Fingerprint {
         let symptom = Symptom {
             kind: self.symptom,
             at: self.at,
@@ -129,7 +129,7 @@ impl Accepted {
     }
 
     /// Returns whether it matches a symptom, apart from the invariant and the faults of its run.
-    pub fn may_name(&self, symptom: &Symptom) -> bool {
+    pub(crate) fn may_name(&self, symptom: &Symptom) -> bool {
         // Whoever accepts a lost write accepts what is at worst one.
         let is_at_worst =
             (self.symptom, symptom.kind) == (SymptomKind::LostWrite, SymptomKind::MissedWrite);
@@ -144,7 +144,7 @@ impl Accepted {
     }
 
     /// Returns the rule of Raft whose every violation it accepts.
-    pub fn rule(&self) -> Option<Rule> {
+    pub(crate) fn rule(&self) -> Option<Rule> {
         match (&self.invariant, self.after) {
             (Some(Invariant::Raft(rule)), None) => Some(*rule),
             _ => None,

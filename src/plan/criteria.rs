@@ -14,8 +14,7 @@ use crate::plan::model_program::{MODEL_NAME, ModelProgram};
 
 /// The model and checks that a history must satisfy.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Criteria {
+pub(crate) struct Criteria {
     /// The model against which the history must be linearizable, if any.
     pub model: Option<ModelOptions>,
     /// The program that implements such a model, in place of a built-in one.
@@ -41,7 +40,7 @@ pub struct Criteria {
 impl Criteria {
     /// Creates criteria with only this model.
     #[cfg(test)]
-    pub fn of_model(model: ModelOptions) -> Self {
+    pub(crate) fn of_model(model: ModelOptions) -> Self {
         Criteria {
             initial: model.initial.clone(),
             model: Some(model),
@@ -50,7 +49,7 @@ impl Criteria {
     }
 
     /// Whether any of its checks is about transactions.
-    pub fn has_transactions(&self) -> bool {
+    pub(crate) fn has_transactions(&self) -> bool {
         self.analyses.iter().any(|one| one.is_of_transactions())
     }
 
@@ -82,12 +81,12 @@ impl Criteria {
     }
 
     /// Returns whether the bank model or the bank check is used.
-    pub fn is_of_bank(&self) -> bool {
+    pub(crate) fn is_of_bank(&self) -> bool {
         self.is_of(Object::Bank)
     }
 
     /// Returns whether the model or a check sums values.
-    pub fn needs_numbers(&self) -> bool {
+    pub(crate) fn needs_numbers(&self) -> bool {
         self.is_of(Object::Bank) || self.is_of(Object::Counter)
     }
 
@@ -96,7 +95,7 @@ impl Criteria {
     ///
     /// # Errors
     /// Fails if the model is unknown.
-    pub fn of_workload(workload: &str, model: &str) -> Result<Self> {
+    pub(crate) fn of_workload(workload: &str, model: &str) -> Result<Self> {
         let workload = workloads::kinds::find(workload);
         let initial = workload.and_then(|it| (it.initial)());
         let options = |kind| {
@@ -117,7 +116,7 @@ impl Criteria {
     ///
     /// # Errors
     /// As [`Criteria::of_workload`].
-    pub fn of_run(system: &str, workload: &str, model: &str) -> Result<Self> {
+    pub(crate) fn of_run(system: &str, workload: &str, model: &str) -> Result<Self> {
         if system != SYSTEM {
             return Criteria::of_workload(workload, model);
         }
@@ -144,7 +143,7 @@ impl Criteria {
     ///
     /// # Errors
     /// Fails if the plan's model is unknown.
-    pub fn of_plan(plan: &Plan) -> Result<Self> {
+    pub(crate) fn of_plan(plan: &Plan) -> Result<Self> {
         let program = plan.check.program.clone();
         let model = program.as_ref().map_or(&*plan.check.model, |_| "");
         let criteria = Criteria::of_run(&plan.system.name, &plan.workload.name, model)?;

@@ -21,7 +21,7 @@ const TESTS_MAX: usize = 500;
 
 /// The options for the user's own tests.
 #[derive(Debug, Clone, Default, Args)]
-pub struct TestArgs {
+pub(crate) struct TestArgs {
     /// Drive the cluster with your own programs: a directory laid out like an Antithesis test
     /// template, or one shell command. Whitewater's clients run as well only if you pass --workload
     /// (see `whitewater docs inside`)
@@ -83,16 +83,16 @@ const PREFIXES: [(&str, Part); 7] = [
 
 impl Part {
     /// Returns the part of the program with this name.
-    pub fn of(name: &str) -> Option<Self> {
+    pub(crate) fn of(name: &str) -> Option<Self> {
         let mut prefixes = PREFIXES.into_iter();
         prefixes.find_map(|(prefix, part)| name.starts_with(prefix).then_some(part))
     }
 
-    pub fn is_last(self) -> bool {
+    pub(crate) fn is_last(self) -> bool {
         matches!(self, Part::Eventually | Part::Finally)
     }
 
-    pub fn is_driver(self) -> bool {
+    pub(crate) fn is_driver(self) -> bool {
         matches!(self, Part::Parallel | Part::Serial | Part::Singleton)
     }
 }

@@ -15,7 +15,7 @@ use super::format::Plan;
 use super::origin::Origin;
 
 /// The system's name in plans and histories.
-pub const SYSTEM: &str = "maelstrom";
+pub(crate) const SYSTEM: &str = "maelstrom";
 
 /// Returns the fault kinds of Maelstrom runs.
 fn kinds() -> impl Iterator<Item = Kind> + Clone {

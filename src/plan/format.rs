@@ -27,7 +27,7 @@ use faults::target::DiskModel;
 pub use system::SystemPlan;
 
 /// The version of the plan's format, raised when its meaning changes.
-pub const PLAN_VERSION: u32 = 1;
+pub(crate) const PLAN_VERSION: u32 = 1;
 
 /// The complete description of a run.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

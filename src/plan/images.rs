@@ -187,7 +187,7 @@ impl Classes {
 }
 
 impl Booted {
-    pub fn of_all<'a>(runs: impl Iterator<Item = &'a Booted>) -> Self {
+    pub(crate) fn of_all<'a>(runs: impl Iterator<Item = &'a Booted>) -> Self {
         let mut all = Booted::default();
         runs.for_each(|booted| all.add(booted));
         all
@@ -207,7 +207,7 @@ impl Booted {
     }
 
     /// Says what went wrong without a verdict, if anything did, and then what to do.
-    pub fn objection(&self) -> Option<(String, String)> {
+    pub(crate) fn objection(&self) -> Option<(String, String)> {
         if let Some(why) = self.obstacle.as_ref().filter(|_| self.is_blocked) {
             let hint = "to do without crash images, pass --exclude crash-point";
             return Some((
@@ -224,7 +224,7 @@ impl Booted {
     }
 
     /// Says how much was booted, of how much. Says nothing if nothing was recorded.
-    pub fn lines(&self) -> Vec<String> {
+    pub(crate) fn lines(&self) -> Vec<String> {
         let all = &self.recorded;
         let ways = [("alone", &self.alone), ("with clients", &self.served)];
         let counts = ways.into_iter().filter(|(_, booted)| booted.images > 0);

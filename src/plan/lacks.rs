@@ -164,7 +164,7 @@ const OF_ELECTING: &[Lack] = &[
 
 impl Lack {
     /// Returns what a definition lacks.
-    pub fn all_of(definition: &Definition) -> impl Iterator<Item = &'static Lack> {
+    pub(crate) fn all_of(definition: &Definition) -> impl Iterator<Item = &'static Lack> {
         let may_elect = may_elect(definition, definition.nodes);
         let of_electing = OF_ELECTING.iter().filter(move |_| may_elect);
         let all = OF_ALL.iter().chain(of_electing);
@@ -172,7 +172,7 @@ impl Lack {
     }
 
     /// Returns the scenarios that cannot be played without it.
-    pub fn scenarios(&self, definition: &Definition) -> Vec<Scenario> {
+    pub(crate) fn scenarios(&self, definition: &Definition) -> Vec<Scenario> {
         let offers = definition.offered_commands();
         // An unmarked command is tried for every purpose.
         let is_tried = |it: &Scenario| !it.finds_command(&[]) && it.finds_command(&offers);

@@ -26,7 +26,7 @@ pub(crate) enum Basis {
 }
 
 impl Basis {
-    pub fn is_declared(&self) -> bool {
+    pub(crate) fn is_declared(&self) -> bool {
         *self == Basis::Declared
     }
 }
@@ -45,14 +45,14 @@ impl Limit {
     }
 
     /// Returns how long to wait. A correct system may need much longer than is assumed.
-    pub fn wait_ms(self) -> u64 {
+    pub(crate) fn wait_ms(self) -> u64 {
         match self.basis {
             Basis::Assumed => self.ms.saturating_mul(2).max(ASSUMED_WAIT_MIN_MS),
             _ => self.ms,
         }
     }
 
-    pub fn at_least(self, least_ms: u64) -> Self {
+    pub(crate) fn at_least(self, least_ms: u64) -> Self {
         let ms = self.ms.max(least_ms);
         Limit { ms, ..self }
     }

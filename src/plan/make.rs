@@ -266,7 +266,7 @@ pub(super) fn complete(plan: &mut Plan) {
         plan.check.set_program(program);
     }
     plan.schedule
-        .complete_in(plan.seed, &plan.system.fault_groups());
+        .complete(plan.seed, &plan.system.fault_groups());
     if plan.faults.explicit && !plan.schedule.faults.is_empty() {
         let kinds = plan.schedule.faults.iter().map(|fault| fault.action.kind());
         plan.faults.kinds = kinds.map(|kind| (kind, 1)).collect();
@@ -395,7 +395,7 @@ pub(crate) fn draw(plan: &mut Plan) -> Result<(), PlanError> {
             drawn => break drawn.map_err(|error| PlanError::new(error.to_string()))?,
         }
     };
-    plan.schedule.complete_in(plan.seed, &groups);
+    plan.schedule.complete(plan.seed, &groups);
     let (spares_history, mut offers) = (
         plan.spares_history(),
         plan.drawn_commands().into_iter().cycle(),

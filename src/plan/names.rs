@@ -115,7 +115,7 @@ pub(super) fn validate_names(plan: &Plan, origin: Origin) -> Result<(), PlanErro
         )));
     }
     plan.schedule
-        .validate_in(&plan.system.fault_groups(), end_ms)
+        .validate(&plan.system.fault_groups(), end_ms)
         .map_err(|error| PlanError::new(error.to_string()))
 }
 

@@ -18,11 +18,11 @@ use super::{HistoryFormat, NetworkBackend, PlanError, SandboxMode, versions};
 use crate::options::{LimitArgs, OutputArgs, StoreArgs};
 use crate::units::{size_bytes, size_mib, time_ms};
 use faults::target::DiskModel;
-pub use transactions::TransactionArgs;
+pub(crate) use transactions::TransactionArgs;
 
 /// `run`.
 #[derive(Debug, Clone, Args)]
-pub struct RunArgs {
+pub(crate) struct RunArgs {
     /// How long the workload runs, e.g. 5m [default: 30s, or 15 election timeouts]
     #[arg(long, value_name = "TIME", value_parser = time_ms)]
     pub time: Option<u64>,
@@ -42,7 +42,7 @@ pub struct RunArgs {
 
 /// The options that define a run. All are optional.
 #[derive(Debug, Clone, Default, Args)]
-pub struct PlanArgs {
+pub(crate) struct PlanArgs {
     /// Read the plan from a TOML file, as found in a run directory; other options override it
     #[arg(long, value_name = "FILE")]
     pub plan: Option<PathBuf>,
@@ -242,7 +242,7 @@ pub struct PlanArgs {
 
 /// Which scenarios are drawn.
 #[derive(Debug, Clone, Default, Args)]
-pub struct ScenarioArgs {
+pub(crate) struct ScenarioArgs {
     /// Scripted faults: all, none, names such as deposed-leader, or files such as ./mine.toml
     /// [default: none; all with --profile explore]
     #[arg(long, value_name = "NAMES")]
@@ -255,7 +255,7 @@ pub struct ScenarioArgs {
 
 /// The mix of operations of `register` and `kv`.
 #[derive(Debug, Clone, Default, Args)]
-pub struct MixArgs {
+pub(crate) struct MixArgs {
     /// Percentage of register and kv operations that are reads [default: 45]
     #[arg(long, value_name = "PERCENT")]
     pub reads: Option<u64>,

@@ -62,14 +62,14 @@ impl Origin {
     }
 
     /// Returns what the user calls a field of the plan.
-    pub fn name(self, field: &str) -> String {
+    pub(crate) fn name(self, field: &str) -> String {
         self.option(field)
             .map_or_else(|| format!("`{field}`"), str::to_owned)
     }
 
     /// Refuses a field's value outside its range. A field has its unit in its name, and an option
     /// in its value.
-    pub fn bound(
+    pub(crate) fn bound(
         self,
         field: &str,
         value: u64,

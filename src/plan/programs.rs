@@ -20,7 +20,7 @@ const OUTPUT_BYTES_MAX: u64 = 64 * 1024;
 
 /// A system's program on this machine.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Found {
+pub(crate) struct Found {
     /// The program's path, or `None` for the current executable.
     pub path: Option<PathBuf>,
     /// The subcommand that precedes a node's arguments.
@@ -32,7 +32,7 @@ pub struct Found {
 /// Why a system cannot run here.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{cause}{}", remedy.as_ref().map(|remedy| format!(" (hint: {remedy})")).unwrap_or_default())]
-pub struct Missing {
+pub(crate) struct Missing {
     /// The missing prerequisite.
     pub cause: String,
     /// A suggested fix.
@@ -40,7 +40,7 @@ pub struct Missing {
 }
 
 /// Returns a system's program for remote hosts, with the candidate paths to search there.
-pub fn on_hosts(
+pub(crate) fn on_hosts(
     definition: &Definition,
     given: Option<&Path>,
 ) -> Result<(Found, Vec<String>), Missing> {
@@ -60,7 +60,11 @@ pub fn on_hosts(
 ///
 /// # Errors
 /// Fails if the program is missing, does not report its version, or is too old.
-pub fn find(definition: &Definition, given: Option<&Path>, here: &Path) -> Result<Found, Missing> {
+pub(crate) fn find(
+    definition: &Definition,
+    given: Option<&Path>,
+    here: &Path,
+) -> Result<Found, Missing> {
     let program = &definition.program;
     if let (None, Some(subcommand)) = (given, &program.embedded) {
         return Ok(Found {
@@ -128,7 +132,7 @@ pub(crate) fn find_others(main: &Definition, here: &Path) -> Result<(), Missing>
 ///
 /// # Errors
 /// Fails like [`find`], or if the reported version does not match the version's name.
-pub fn find_version(
+pub(crate) fn find_version(
     definition: &Definition,
     version: &VersionPlan,
     here: &Path,
@@ -169,7 +173,7 @@ pub fn find_version(
 }
 
 /// Returns the first candidate that exists.
-pub fn first_of(candidates: &[String], here: &Path) -> Option<PathBuf> {
+pub(crate) fn first_of(candidates: &[String], here: &Path) -> Option<PathBuf> {
     let filled = filled(candidates, here);
     let mut found = filled.iter().map(|name| cluster::programs::find(name));
     found.find_map(|path| path)
@@ -224,7 +228,7 @@ fn ask_version(
 
 impl Found {
     /// Returns whether the version is known and at least `version`.
-    pub fn is_from(&self, version: &str) -> bool {
+    pub(crate) fn is_from(&self, version: &str) -> bool {
         let found = self.version.as_deref();
         found.is_some_and(|found| version_numbers(found) >= version_numbers(version))
     }

@@ -33,7 +33,7 @@ pub(crate) struct Places<'a> {
 
 impl Places<'_> {
     /// The working directory, and the copies in a run folder or beside a plan file.
-    pub fn around(source: &Path) -> Self {
+    pub(crate) fn around(source: &Path) -> Self {
         let folder = source
             .parent()
             .filter(|_| source.is_file())
@@ -45,7 +45,7 @@ impl Places<'_> {
         }
     }
 
-    pub fn in_checkout(checkout: &Path) -> Self {
+    pub(crate) fn in_checkout(checkout: &Path) -> Self {
         Places {
             here: None,
             checkout: checkout.to_owned(),

@@ -71,7 +71,7 @@ impl Source {
     }
 
     /// Checks that the plan's cluster can play it. The error has the line.
-    pub fn check(&self, plan: &Plan) -> Result<(), PlanError> {
+    pub(crate) fn check(&self, plan: &Plan) -> Result<(), PlanError> {
         check(&self.file, plan).map_err(|mistake| {
             self.place(
                 describe(&mistake),
@@ -104,8 +104,8 @@ fn check(file: &ScenarioFile, plan: &Plan) -> Result<(), Mistake> {
     let mut schedule = Schedule::default();
     for _ in 0..CORNERS {
         schedule = file.draw(election_ms, &mut |width| width * stream.below(2))?;
-        schedule.complete_in(plan.seed, &groups);
-        let refusal = schedule.validate_in(&groups, u64::MAX).err();
+        schedule.complete(plan.seed, &groups);
+        let refusal = schedule.validate(&groups, u64::MAX).err();
         if let Some(problem) = refusal.iter().flat_map(|refusal| &refusal.problems).next() {
             return Err(Mistake::new(
                 problem.entry,

@@ -3,13 +3,13 @@
 use std::io::IsTerminal;
 
 /// Whether standard output is a terminal that wants colour.
-pub fn is_wanted() -> bool {
+pub(crate) fn is_wanted() -> bool {
     let variable = |name| std::env::var_os(name).unwrap_or_default();
     std::io::stdout().is_terminal() && variable("NO_COLOR").is_empty() && variable("TERM") != "dumb"
 }
 
 /// Colours a verdict that is the first or second column of its line, as in headlines and tables.
-pub fn verdicts(text: &str) -> String {
+pub(crate) fn verdicts(text: &str) -> String {
     let line = |line: &str| {
         let coloured = line
             .split("  ")

@@ -6,7 +6,11 @@ use histories::FaultSpan;
 use crate::units::seconds;
 
 /// Returns the faults active at any point between two history indexes.
-pub fn faults_between(faults: &[FaultSpan], from_index: u64, to_index: u64) -> Vec<&FaultSpan> {
+pub(crate) fn faults_between(
+    faults: &[FaultSpan],
+    from_index: u64,
+    to_index: u64,
+) -> Vec<&FaultSpan> {
     faults
         .iter()
         .filter(|fault| {
@@ -17,7 +21,7 @@ pub fn faults_between(faults: &[FaultSpan], from_index: u64, to_index: u64) -> V
 }
 
 /// Describes a fault: `partition leader-alone on n3, 4.20 s to 6.01 s`.
-pub fn describe_fault(fault: &FaultSpan) -> String {
+pub(crate) fn describe_fault(fault: &FaultSpan) -> String {
     let shape = Parameters::of(&fault.parameters).shape;
     let shape = shape.map_or_else(String::new, |shape| format!(" {shape}"));
     let targets: Vec<&str> = fault.targets.iter().map(|name| &**name).collect();

@@ -103,7 +103,7 @@ pub(crate) struct Page<'a> {
 }
 
 impl Page<'_> {
-    pub fn render(&self) -> String {
+    pub(crate) fn render(&self) -> String {
         let facts = Facts::new(self.history);
         let body = html! {
             (definitions())

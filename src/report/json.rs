@@ -24,7 +24,7 @@ use crate::terminal::harmless_json;
 
 /// The verdict of `run`, `check` and `replay`, and of each run of a `campaign`.
 #[derive(Debug, Serialize)]
-pub struct Document<'a> {
+pub(crate) struct Document<'a> {
     /// The worst verdict of all checks.
     pub verdict: Verdict,
     /// Why it is not `valid`, from the check that is reported first, or which problems were accepted.
@@ -78,7 +78,7 @@ pub struct Document<'a> {
 
 /// The metadata of a run.
 #[derive(Debug, Serialize)]
-pub struct RunDocument<'a> {
+pub(crate) struct RunDocument<'a> {
     /// The run folder.
     pub folder: String,
     /// The seed.
@@ -107,7 +107,7 @@ impl<'a> RunDocument<'a> {
 
 impl<'a> Document<'a> {
     /// The document of a history that was only checked.
-    pub fn of_check(judged: &'a Judged) -> Self {
+    pub(crate) fn of_check(judged: &'a Judged) -> Self {
         let report = &judged.report;
         Document {
             verdict: report.verdict,
@@ -133,7 +133,7 @@ impl<'a> Document<'a> {
     }
 
     /// Adds the fields that are derived from the history.
-    pub fn with_history(self, history: &History) -> Self {
+    pub(crate) fn with_history(self, history: &History) -> Self {
         let violation = Violation::first(self.checks, history);
         let report = Report::new(
             self.operations,
@@ -159,7 +159,7 @@ impl<'a> Document<'a> {
     }
 
     /// The document of a run.
-    pub fn of_run(outcome: &'a Outcome) -> Self {
+    pub(crate) fn of_run(outcome: &'a Outcome) -> Self {
         let run = RunDocument {
             folder: outcome.shown_path(),
             seed: outcome.plan.seed,
@@ -204,7 +204,7 @@ impl<'a> Document<'a> {
 
 /// Serializes a document. This cannot fail for plain data with string keys. If it ever does, the
 /// output holds the error.
-pub fn to_text(document: &impl Serialize) -> String {
+pub(crate) fn to_text(document: &impl Serialize) -> String {
     let text = serde_json::to_string_pretty(document)
         .unwrap_or_else(|error| format!("{{\"error\": {:?}}}", error.to_string()));
     harmless_json(&text).into_owned()

@@ -63,7 +63,7 @@ impl Row {
 
 /// The first messages of a run, or those that led up to its violation.
 #[derive(Debug)]
-pub struct Diagram {
+pub(crate) struct Diagram {
     rows: VecDeque<Row>,
     /// When the operation that shows the violation ended.
     violation_ns: Option<i64>,
@@ -99,7 +99,7 @@ impl Diagram {
     }
 
     /// Returns the diagram's title.
-    pub fn title(&self) -> &'static str {
+    pub(crate) fn title(&self) -> &'static str {
         match self.violation_ns {
             Some(_) => "Messages up to the violation",
             None => "The first messages",
@@ -107,12 +107,12 @@ impl Diagram {
     }
 
     /// Returns whether the diagram leads up to a violation.
-    pub fn ends_in_violation(&self) -> bool {
+    pub(crate) fn ends_in_violation(&self) -> bool {
         self.violation_ns.is_some()
     }
 
     /// Renders the diagram as SVG, for a standalone file or a page.
-    pub fn svg(&self) -> Markup {
+    pub(crate) fn svg(&self) -> Markup {
         let names = self.rows.iter().flat_map(|row| [row.sender(), &row.dest]);
         // Clients, then nodes by number, then services.
         let names: BTreeSet<_> = names

@@ -9,7 +9,7 @@ use crate::notes::messages::MessageCounts;
 
 /// Formats the sent and received counts, in total and per operation, then the dropped, duplicated
 /// and reordered counts.
-pub fn lines(messages: Option<&Value>) -> String {
+pub(crate) fn lines(messages: Option<&Value>) -> String {
     let counts = messages.map(MessageCounts::of).unwrap_or_default();
     let mut text = String::new();
     for (label, traffic) in [
@@ -37,7 +37,7 @@ pub fn lines(messages: Option<&Value>) -> String {
 }
 
 /// Converts the recorded message counts to JSON.
-pub fn json(value: &Value) -> Json {
+pub(crate) fn json(value: &Value) -> Json {
     match value {
         Value::Int(number) => (*number).into(),
         Value::Text(text) => (&**text).into(),

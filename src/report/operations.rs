@@ -10,7 +10,7 @@ use crate::terminal::{one_line, shortened};
 
 /// The operations of one type.
 #[derive(Debug, Serialize)]
-pub struct OperationType {
+pub(crate) struct OperationType {
     /// Their name.
     pub f: String,
     /// How many were acknowledged.
@@ -25,7 +25,7 @@ pub struct OperationType {
 
 /// Returns statistics per type, in order of first use. Empty for a foreign history, whose time unit
 /// is unknown.
-pub fn by_type(history: &History) -> Vec<OperationType> {
+pub(crate) fn by_type(history: &History) -> Vec<OperationType> {
     if history.header.run.is_none() {
         return Vec::new();
     }
@@ -55,7 +55,7 @@ pub fn by_type(history: &History) -> Vec<OperationType> {
 }
 
 /// A table for the terminal; empty where there are no types.
-pub fn table(types: &[OperationType]) -> String {
+pub(crate) fn table(types: &[OperationType]) -> String {
     let mut text = String::new();
     if !types.is_empty() {
         text.push_str(

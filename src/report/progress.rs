@@ -52,7 +52,7 @@ pub(crate) fn inform(line: impl fmt::Display) {
 
 /// Shows notices to a person.
 #[derive(Debug)]
-pub struct Display {
+pub(crate) struct Display {
     bar: ProgressBar,
     outline: Outline,
     last_line_ms: Option<u64>,
@@ -71,7 +71,7 @@ pub(crate) struct Outline {
 }
 
 impl Outline {
-    pub fn of(plan: &Plan) -> Self {
+    pub(crate) fn of(plan: &Plan) -> Self {
         Outline {
             duration_ms: plan.duration_ms,
             has_only_tests: plan.has_only_tests(),
@@ -103,7 +103,7 @@ impl Display {
     }
 
     /// Shows one notice.
-    pub fn show(&mut self, notice: &Notice) {
+    pub(crate) fn show(&mut self, notice: &Notice) {
         match notice {
             Notice::Sandbox {
                 namespaces,
@@ -158,7 +158,7 @@ impl Display {
     }
 
     /// Clears the progress line before the verdict is printed.
-    pub fn finish(&self) {
+    pub(crate) fn finish(&self) {
         self.bar.finish_and_clear();
     }
 
@@ -191,7 +191,7 @@ impl Display {
 }
 
 /// Prints a line to standard error. Ignores write errors, so that `2>&1 | head` cannot stop a run.
-pub fn say(line: impl fmt::Display) {
+pub(crate) fn say(line: impl fmt::Display) {
     let line = inert(&one_message(&line.to_string()));
     let _ = writeln!(std::io::stderr().lock(), "{line}");
 }

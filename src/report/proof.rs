@@ -198,7 +198,7 @@ fn shown_rows(count: usize, culprit: usize) -> Range<usize> {
 }
 
 /// Returns the findings on weaker guarantees, one sentence each.
-pub fn still_holds(counterexample: &Counterexample) -> Vec<String> {
+pub(crate) fn still_holds(counterexample: &Counterexample) -> Vec<String> {
     match &counterexample.guarantees {
         Some(guarantees) => guarantees.lines(),
         None => vec!["weaker guarantees were not checked".to_owned()],

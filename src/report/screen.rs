@@ -36,11 +36,11 @@ pub(crate) struct Passage {
 }
 
 impl Rank {
-    pub fn text(self, text: impl Into<String>) -> Passage {
+    pub(crate) fn text(self, text: impl Into<String>) -> Passage {
         self.entries([text.into()])
     }
 
-    pub fn entries(self, entries: impl IntoIterator<Item = String>) -> Passage {
+    pub(crate) fn entries(self, entries: impl IntoIterator<Item = String>) -> Passage {
         let entries = Vec::from_iter(entries);
         Passage {
             rank: self,
@@ -52,13 +52,13 @@ impl Rank {
 
 impl Passage {
     /// Leaves out first what is farthest from this entry.
-    pub fn around(mut self, focus: usize) -> Self {
+    pub(crate) fn around(mut self, focus: usize) -> Self {
         self.shown.sort_by_key(|place| place.abs_diff(focus));
         self
     }
 
     /// Leaves out these entries only after all others but the one that is kept longest.
-    pub fn preferring(mut self, is_preferred: impl Fn(usize) -> bool) -> Self {
+    pub(crate) fn preferring(mut self, is_preferred: impl Fn(usize) -> bool) -> Self {
         if let [_, others @ ..] = &mut self.shown[..] {
             others.sort_by_key(|place| !is_preferred(*place));
         }
@@ -105,7 +105,7 @@ impl Passage {
 }
 
 impl Extent {
-    pub fn render(self, mut passages: Vec<Passage>) -> String {
+    pub(crate) fn render(self, mut passages: Vec<Passage>) -> String {
         if self == Extent::Screen {
             passages.retain(|passage| passage.rank > Rank::Detail);
             // Measuring again after each of thousands of entries would take long.

@@ -29,7 +29,7 @@ use faults::target::DiskModel;
 
 /// Run metadata for the report. Empty if a history was checked without a run.
 #[derive(Debug, Default)]
-pub struct Context<'a> {
+pub(crate) struct Context<'a> {
     /// The run folder, for a run.
     pub run: Option<String>,
     /// The path of the HTML report, if it was written.
@@ -226,7 +226,7 @@ fn exercised(judged: &Judged, history: &History, is_cut_short: bool) -> String {
 }
 
 /// Lists the unavailable fault kinds with the first cause. Returns `None` if there are none.
-pub fn not_tried(unavailable: &[UnavailableFault]) -> Option<String> {
+pub(crate) fn not_tried(unavailable: &[UnavailableFault]) -> Option<String> {
     let first = unavailable.first()?;
     let kinds = unavailable.iter().map(|fault| fault.kind.as_str());
     let kinds: Vec<&str> = kinds.collect();
@@ -268,7 +268,7 @@ fn idle(judged: &Judged) -> Option<String> {
 }
 
 /// The verdict in one line, with its reason.
-pub fn headline(report: &Report, failure: Option<&str>) -> String {
+pub(crate) fn headline(report: &Report, failure: Option<&str>) -> String {
     if let (Some(failure), true) = (failure, report.verdict < Verdict::Invalid) {
         return format!("UNKNOWN: the run stopped early: {}\n", one_message(failure));
     }

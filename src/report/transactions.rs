@@ -13,7 +13,7 @@ use crate::notes::setup::Sql;
 
 /// The first violation that a check of transactions found.
 #[derive(Debug)]
-pub struct Violation<'a> {
+pub(crate) struct Violation<'a> {
     /// The anomaly that the check reported.
     pub anomaly: &'a Anomaly,
     /// The transactions involved, in the anomaly's order.
@@ -24,7 +24,7 @@ pub struct Violation<'a> {
 
 /// A transaction formatted for display.
 #[derive(Debug, Serialize)]
-pub struct Transaction {
+pub(crate) struct Transaction {
     /// The index of its invocation.
     pub index: u64,
     /// Its statements or steps, with the result of each read.
@@ -36,7 +36,7 @@ pub struct Transaction {
 
 impl<'a> Violation<'a> {
     /// `None` if no check of transactions found a violation.
-    pub fn first(checks: &'a [Check], history: &History) -> Option<Self> {
+    pub(crate) fn first(checks: &'a [Check], history: &History) -> Option<Self> {
         let checks = checks.iter().filter(|check| {
             let analysis = check.name.parse::<Analysis>();
             check.name == durability::NAME
@@ -79,7 +79,7 @@ impl<'a> Violation<'a> {
     }
 
     /// Returns the anomaly's name and meaning.
-    pub fn title(&self) -> String {
+    pub(crate) fn title(&self) -> String {
         let kind = self.anomaly.kind;
         let meaning = match kind {
             "G0" => "write cycle",
@@ -131,7 +131,7 @@ impl Transaction {
     }
 
     /// Returns a heading with the transaction's process, node and outcome.
-    pub fn title(&self) -> String {
+    pub(crate) fn title(&self) -> String {
         let Operation {
             process,
             node,

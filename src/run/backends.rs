@@ -29,7 +29,7 @@ use crate::store::{RunFolder, boot::Boot};
 const ALL: &[Starter] = &[pipes::STARTER, containers::STARTER, hosts::STARTER];
 
 /// Returns how the plan's nodes start.
-pub fn of(plan: &Plan) -> &'static Starter {
+pub(crate) fn of(plan: &Plan) -> &'static Starter {
     let asked = ALL.iter().find(|it| (it.is_asked_for)(plan));
     asked.unwrap_or(&local::STARTER)
 }
@@ -61,7 +61,7 @@ fn allow_descriptors(count: u64) {
 }
 
 /// What is known of a backend before its nodes run.
-pub struct Starter {
+pub(crate) struct Starter {
     pub name: &'static str,
     is_asked_for: fn(&Plan) -> bool,
     /// Whether its faults would otherwise touch this machine's network.
@@ -73,7 +73,7 @@ pub struct Starter {
 }
 
 /// What a backend starts from.
-pub struct Setup<'a> {
+pub(crate) struct Setup<'a> {
     pub plan: &'a Plan,
     pub folder: &'a RunFolder,
     /// Whether this process is in a sandbox.
@@ -87,7 +87,7 @@ pub struct Setup<'a> {
 }
 
 /// A serving cluster with its clients.
-pub struct Started {
+pub(crate) struct Started {
     pub backend: Box<dyn Backend>,
     /// The definition of each group, filled in. Without any, the controller cannot probe the nodes.
     pub groups: Vec<System>,
@@ -95,7 +95,7 @@ pub struct Started {
 }
 
 /// A cluster whose nodes have started. No method that affects a verdict has a default.
-pub trait Backend: Sync {
+pub(crate) trait Backend: Sync {
     /// Returns the cluster as a fault target.
     fn target(&self) -> &dyn Target;
 

@@ -1,13 +1,13 @@
 //! Runs the clients concurrently on one thread, each with one operation in flight.
 
-pub mod answers;
+pub(crate) mod answers;
 mod arrivals;
 mod back_off;
-pub mod final_reads;
-pub mod load;
+pub(crate) mod final_reads;
+pub(crate) mod load;
 mod rations;
-pub mod sides;
-pub mod tally;
+pub(crate) mod sides;
+pub(crate) mod tally;
 #[cfg(test)]
 mod tests;
 
@@ -46,7 +46,7 @@ const DRAWS_MAX: u32 = 10_000;
 const SKIPPED_MAX: usize = 20;
 
 /// What all clients of a run share with each other and with the controller.
-pub struct Clients<'a> {
+pub(crate) struct Clients<'a> {
     plan: &'a Plan,
     pub load: Load,
     count: u32,
@@ -87,7 +87,7 @@ pub struct Clients<'a> {
 }
 
 /// The moments that the controller waits for.
-pub struct Milestones {
+pub(crate) struct Milestones {
     /// Every client is ready. Carries the operations that they do not support.
     pub ready: mpsc::Sender<Vec<&'static str>>,
     /// An update invoked in the `Recover` phase has succeeded.
@@ -95,7 +95,7 @@ pub struct Milestones {
 }
 
 impl<'a> Clients<'a> {
-    pub fn new(
+    pub(crate) fn new(
         plan: &'a Plan,
         load: Load,
         signal: Signal,
@@ -130,47 +130,47 @@ impl<'a> Clients<'a> {
     }
 
     /// Gives the clients, which have not begun, processes above this one.
-    pub fn continue_after(&self, process: u64) {
+    pub(crate) fn continue_after(&self, process: u64) {
         let first = (process + 1).next_multiple_of(self.count.into());
         self.first_process.store(first, Ordering::Relaxed);
     }
 
     /// Makes the clients idle, or lets them go on. Returns whether they were idle.
-    pub fn hold(&self, is_held: bool) -> bool {
+    pub(crate) fn hold(&self, is_held: bool) -> bool {
         self.is_held.swap(is_held, Ordering::Relaxed)
     }
 
-    pub fn is_held(&self) -> bool {
+    pub(crate) fn is_held(&self) -> bool {
         self.is_held.load(Ordering::Relaxed)
     }
 
     /// Returns whether the faults say when operations are made.
-    pub fn are_rationed(&self) -> bool {
+    pub(crate) fn are_rationed(&self) -> bool {
         self.signal.phase() == Phase::Main && self.rations.are_in_force()
     }
 
     /// Stops the use of a key that was written, unless the user has said when keys are retired. At a
     /// low rate, the clients could otherwise overwrite all that a restart has lost before they read it.
-    pub fn preserve_a_write(&self) {
+    pub(crate) fn preserve_a_write(&self) {
         if let (Some(key), 0) = (self.first_key.get(), self.plan.workload.ops_per_key) {
             self.load.keys.retire(key);
         }
     }
 
     /// Returns whether all final reads are done, both shared and per client.
-    pub fn has_read(&self) -> bool {
+    pub(crate) fn has_read(&self) -> bool {
         self.done_reading.load(Ordering::Relaxed) >= u64::from(self.count)
             && self.final_reads.are_over()
     }
 
     /// Returns whether every client has completed its last generated operation. An earlier final
     /// read could miss that operation's effect.
-    pub fn is_quiescent(&self) -> bool {
+    pub(crate) fn is_quiescent(&self) -> bool {
         self.resting.load(Ordering::Relaxed) >= u64::from(self.count)
     }
 
     /// Runs every client on the calling thread until the run is over.
-    pub fn run(&self, milestones: &Milestones) -> Result<()> {
+    pub(crate) fn run(&self, milestones: &Milestones) -> Result<()> {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .max_blocking_threads(self.count.max(1) as usize)
             .enable_all()

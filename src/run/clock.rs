@@ -5,11 +5,11 @@ use std::time::{Duration, Instant};
 
 /// A clock that is started once.
 #[derive(Debug, Clone, Default)]
-pub struct Clock(Arc<OnceLock<Instant>>);
+pub(crate) struct Clock(Arc<OnceLock<Instant>>);
 
 impl Clock {
     /// Starts the clock. Later calls have no effect.
-    pub fn start(&self) {
+    pub(crate) fn start(&self) {
         self.0.get_or_init(|| {
             if exact::is_inside()
                 && let Err(error) = exact::Request::Begin.ask::<()>()
@@ -21,17 +21,17 @@ impl Clock {
     }
 
     /// Starts the clock as if it had been running for this long.
-    pub fn start_at(&self, elapsed: Duration) {
+    pub(crate) fn start_at(&self, elapsed: Duration) {
         self.0.get_or_init(|| Instant::now() - elapsed);
     }
 
     /// Returns the start time, or the current time if the clock has not started.
-    pub fn beginning(&self) -> Instant {
+    pub(crate) fn beginning(&self) -> Instant {
         self.0.get().copied().unwrap_or_else(Instant::now)
     }
 
     /// Returns the time since the start.
-    pub fn elapsed(&self) -> Duration {
+    pub(crate) fn elapsed(&self) -> Duration {
         self.beginning().elapsed()
     }
 }

@@ -46,7 +46,7 @@ pub(crate) fn run_stage(args: &[OsString]) -> Option<ExitCode> {
 }
 
 /// Executes a run, from starting the nodes to stopping them, and records it in `folder`.
-pub fn execute(
+pub(crate) fn execute(
     plan: &Plan,
     folder: &RunFolder,
     interrupt: &Interrupt,

@@ -29,7 +29,11 @@ pub(crate) struct Session<'a> {
 
 impl<'a> Session<'a> {
     /// Replays up to the first of these moments that can be found. A log line must be this node's.
-    pub fn open(replayer: &'a Replayer, moments: &[Moment], node: Option<&str>) -> Result<Self> {
+    pub(crate) fn open(
+        replayer: &'a Replayer,
+        moments: &[Moment],
+        node: Option<&str>,
+    ) -> Result<Self> {
         let mut timeline = Timeline::begin(replayer)?;
         for moment in moments {
             if let Some(found) =
@@ -55,7 +59,7 @@ impl<'a> Session<'a> {
     }
 
     /// Says when and where it stands.
-    pub fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         let (halt, moment) = (self.timeline.halt(), &self.moment);
         let action = match halt.reason {
             _ if !moment.has_thread() => return halt.when(),
@@ -70,7 +74,7 @@ impl<'a> Session<'a> {
     }
 
     /// Returns the line or the reply that is about to be written. A long one keeps both its ends.
-    pub fn quote(&self) -> Option<String> {
+    pub(crate) fn quote(&self) -> Option<String> {
         let text = basics::secrets::hide(self.quote.as_ref()?);
         let words =
             text.split(|letter: char| letter.is_control() || letter == char::REPLACEMENT_CHARACTER);
@@ -90,7 +94,7 @@ impl<'a> Session<'a> {
 
     /// Chooses the nodes to debug: by default that of the moment's thread, or else all. Returns
     /// their program, at the path that it has outside the sandbox.
-    pub fn choose(&mut self, nodes: Option<Vec<String>>) -> Result<PathBuf> {
+    pub(crate) fn choose(&mut self, nodes: Option<Vec<String>>) -> Result<PathBuf> {
         let own = Some(self.timeline.halt().thread.clone()).filter(|_| self.moment.has_thread());
         let hosts = nodes
             .or_else(|| Some(vec![own.as_ref()?.host.clone()]))
@@ -121,18 +125,18 @@ impl<'a> Session<'a> {
     }
 
     /// Serves the gdb behind this socket until it leaves.
-    pub fn serve(&mut self, program: &Path, socket: File) -> Result<Farewell> {
+    pub(crate) fn serve(&mut self, program: &Path, socket: File) -> Result<Farewell> {
         exact::debugger::serve(&mut self.timeline, program, &self.replayer.nodes(), socket)
     }
 
     /// Runs to the end. Returns the number of steps if all were the original's.
-    pub fn finish(self) -> Result<u64> {
+    pub(crate) fn finish(self) -> Result<u64> {
         self.timeline.finish()
     }
 
     /// Leaves the nodes' processes stopped for any tool to attach to, until this is dropped. Returns
     /// them with the IDs that they have outside the sandbox.
-    pub fn leave(&mut self) -> Result<Vec<Stopped>> {
+    pub(crate) fn leave(&mut self) -> Result<Vec<Stopped>> {
         let mut stopped = self.timeline.leave()?;
         stopped.retain_mut(|process| {
             outer_pid(process.pid)

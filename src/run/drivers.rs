@@ -1,6 +1,6 @@
 //! Runs the user's own tests. Call every method on a thread in the clients' network.
 
-pub mod quiet;
+pub(crate) mod quiet;
 
 use std::collections::BTreeSet;
 use std::ffi::OsString;
@@ -37,7 +37,7 @@ const LAST_LINES: usize = 8;
 const LINE_CHARS_MAX: usize = 300;
 
 /// What the tests need of their run.
-pub struct Surroundings<'a> {
+pub(crate) struct Surroundings<'a> {
     pub folder: &'a RunFolder,
     pub logs: &'a LogWatcher,
     pub clock: &'a Clock,
@@ -47,7 +47,7 @@ pub struct Surroundings<'a> {
 }
 
 /// The tests of a run.
-pub struct Drivers<'a> {
+pub(crate) struct Drivers<'a> {
     plan: &'a TestPlan,
     around: Surroundings<'a>,
     /// All of the template.
@@ -78,7 +78,7 @@ struct Running {
 
 impl<'a> Drivers<'a> {
     /// Chooses a template and its last test by the seed.
-    pub fn new(plan: &'a TestPlan, seed: u64, mut around: Surroundings<'a>) -> Result<Self> {
+    pub(crate) fn new(plan: &'a TestPlan, seed: u64, mut around: Surroundings<'a>) -> Result<Self> {
         // No client has this number.
         let mut stream = Stream::new(seed, Purpose::Client, u32::MAX);
         let mut templates = plan.templates()?;
@@ -111,7 +111,7 @@ impl<'a> Drivers<'a> {
         Ok(drivers)
     }
 
-    pub fn to_note(&self) -> Tests {
+    pub(crate) fn to_note(&self) -> Tests {
         Tests {
             names: self.tests.iter().map(|test| test.name.clone()).collect(),
             last: self.last.as_ref().map(|test| test.name.clone()),
@@ -122,7 +122,7 @@ impl<'a> Drivers<'a> {
     ///
     /// # Errors
     /// Fails if it does.
-    pub fn run_first(&mut self) -> Result<bool> {
+    pub(crate) fn run_first(&mut self) -> Result<bool> {
         let first = self.draw(|part| part == Part::First);
         let is_prepared = first.map_or(Ok(true), |test| self.run_alone(test))?;
         self.last.take_if(|_| !is_prepared);
@@ -130,7 +130,7 @@ impl<'a> Drivers<'a> {
     }
 
     /// Keeps tests running while `goes_on`, or until the only driver has ended if `ends_early`.
-    pub fn drive(&mut self, goes_on: &dyn Fn() -> bool, ends_early: bool) -> Result<()> {
+    pub(crate) fn drive(&mut self, goes_on: &dyn Fn() -> bool, ends_early: bool) -> Result<()> {
         let singleton = self
             .draw(Part::is_driver)
             .filter(|it| it.part == Part::Singleton);
@@ -160,7 +160,7 @@ impl<'a> Drivers<'a> {
     }
 
     /// Lets the drivers end, and stops all tests that are left.
-    pub fn end_drivers(&mut self, has_recovered: bool) -> Result<()> {
+    pub(crate) fn end_drivers(&mut self, has_recovered: bool) -> Result<()> {
         if has_recovered {
             let are_needed = match &self.last {
                 // A driver that never ends counts on an `eventually_` test to judge its work.
@@ -176,7 +176,7 @@ impl<'a> Drivers<'a> {
     }
 
     /// Runs the last test, if there still is one.
-    pub fn run_last(&mut self) -> Result<()> {
+    pub(crate) fn run_last(&mut self) -> Result<()> {
         let last = self.last.take();
         last.map_or(Ok(()), |test| self.run_alone(test).map(drop))
     }

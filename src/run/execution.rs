@@ -4,7 +4,7 @@ use crate::notice::{Failure, UnavailableFault};
 
 /// How the execution of a plan went.
 #[derive(Debug, Default)]
-pub struct Execution {
+pub(crate) struct Execution {
     /// Why the run failed to start or to finish.
     pub failure: Option<Failure>,
     /// The fault kinds that could not be injected.

@@ -1,12 +1,12 @@
 //! What the controller observes of the nodes, apart from the clients' operations.
 
-pub mod boots;
-pub mod disks;
-pub mod exits;
-pub mod leader;
-pub mod logs;
-pub mod outages;
-pub mod readiness;
-pub mod replicas;
-pub mod starts;
+pub(crate) mod boots;
+pub(crate) mod disks;
+pub(crate) mod exits;
+pub(crate) mod leader;
+pub(crate) mod logs;
+pub(crate) mod outages;
+pub(crate) mod readiness;
+pub(crate) mod replicas;
+pub(crate) mod starts;
 mod versions;

@@ -22,7 +22,7 @@ use super::phase::{Phase, Signal};
 use crate::notes::schedule::{Cited, Departure, Late, Paced};
 use crate::units::ms;
 use pacing::Pacing;
-pub use service::ServiceWait;
+pub(crate) use service::ServiceWait;
 
 /// The maximum number of attempts to heal a fault at the end of a run.
 const HEAL_ATTEMPTS_MAX: u32 = 3;
@@ -36,7 +36,7 @@ const WAIT_MS_MAX: u64 = 250;
 const LATE_MS: u64 = 500;
 
 /// Its inputs and callbacks.
-pub struct Nemesis<'a> {
+pub(crate) struct Nemesis<'a> {
     /// The faults.
     pub schedule: &'a Schedule,
     /// The scenarios that they belong to.
@@ -84,7 +84,10 @@ pub struct Nemesis<'a> {
 /// Follows the schedule until it ends or the run leaves its first phase. Active faults are left for
 /// [`heal`]. Returns an error event for each fault whose conditions were never met, and how
 /// the faults were paced.
-pub fn follow(nemesis: &Nemesis<'_>, injector: &mut Injector) -> (Vec<Fault>, Option<Paced>) {
+pub(crate) fn follow(
+    nemesis: &Nemesis<'_>,
+    injector: &mut Injector,
+) -> (Vec<Fault>, Option<Paced>) {
     let mut agenda = Agenda::new(nemesis.schedule, nemesis.available);
     let faults = &nemesis.schedule.faults;
     // After damage to its files, a correct node may stay down.
@@ -470,7 +473,7 @@ fn never_begun(planned: &Planned, why: String) -> Fault {
 
 /// Heals all active faults. Returns whether that succeeded, except for replacements. Those need a
 /// cluster that serves, so they get one attempt.
-pub fn heal(injector: &mut Injector, target: &dyn Target, record: &dyn Fn(Fault)) -> bool {
+pub(crate) fn heal(injector: &mut Injector, target: &dyn Target, record: &dyn Fn(Fault)) -> bool {
     (0..HEAL_ATTEMPTS_MAX).any(|_| {
         // Each is recorded at once, since the next may take long.
         for id in injector.healing_order() {
@@ -482,7 +485,7 @@ pub fn heal(injector: &mut Injector, target: &dyn Target, record: &dyn Fn(Fault)
 }
 
 /// Describes a fault event for the user.
-pub fn describe(fault: &Fault) -> String {
+pub(crate) fn describe(fault: &Fault) -> String {
     let what = match fault.phase {
         FaultPhase::Begin => "begin",
         FaultPhase::Inject => "inject",

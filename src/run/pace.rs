@@ -13,20 +13,20 @@ use crate::units::ms;
 
 /// Under virtual time, logs and roles are read and the history is written at most this often. Each
 /// look costs as much as a heartbeat of the cluster.
-pub const VIRTUAL_PERIOD: Duration = Duration::from_millis(50);
+pub(crate) const VIRTUAL_PERIOD: Duration = Duration::from_millis(50);
 
 /// While faults ration the operations, little changes, and polls are this many times rarer.
-pub const IDLE_FACTOR: u32 = 5;
+pub(crate) const IDLE_FACTOR: u32 = 5;
 
 /// The monitors give a node a second or more before they take it for silent.
 const STRETCHED_MAX: Duration = Duration::from_millis(500);
 
 /// The factor of a run's polling intervals.
 #[derive(Debug, Clone, Copy)]
-pub struct Pace(u32);
+pub(crate) struct Pace(u32);
 
 impl Pace {
-    pub fn of(plan: &Plan) -> Self {
+    pub(crate) fn of(plan: &Plan) -> Self {
         let election_ms = plan
             .election_ms()
             .filter(|_| exact::is_inside() || plan.schedule.faults.is_empty());
@@ -35,21 +35,21 @@ impl Pace {
     }
 
     /// Returns the interval to use for this usual one.
-    pub fn stretch(self, usual: Duration) -> Duration {
+    pub(crate) fn stretch(self, usual: Duration) -> Duration {
         usual.saturating_mul(self.0).min(STRETCHED_MAX).max(usual)
     }
 }
 
 /// Returns the pause between the probes of a wait that began so long ago. A node that hangs is awaited for up to
 /// a minute, and probes at the usual interval would take the room of other runs.
-pub fn backed_off(usual: Duration, waited: Duration) -> Duration {
+pub(crate) fn backed_off(usual: Duration, waited: Duration) -> Duration {
     (waited / 12).min(STRETCHED_MAX).max(usual)
 }
 
 /// A wait for a condition. It ends at its limit, or when there is no more reason to wait.
 ///
 /// `Wait::up_to(5_000).granted_by(watch).unless(&is_over).until(has_leader)`
-pub struct Wait<'a> {
+pub(crate) struct Wait<'a> {
     limit_ms: u64,
     pause: Duration,
     backs_off: bool,
@@ -58,7 +58,7 @@ pub struct Wait<'a> {
 }
 
 impl<'a> Wait<'a> {
-    pub fn up_to(limit_ms: u64) -> Self {
+    pub(crate) fn up_to(limit_ms: u64) -> Self {
         Wait {
             limit_ms,
             pause: Duration::from_millis(2),
@@ -69,12 +69,12 @@ impl<'a> Wait<'a> {
     }
 
     /// Sets the pause between two looks.
-    pub fn every(self, pause: Duration) -> Self {
+    pub(crate) fn every(self, pause: Duration) -> Self {
         Wait { pause, ..self }
     }
 
     /// Lets the pause [grow](backed_off) with the wait.
-    pub fn backing_off(self) -> Self {
+    pub(crate) fn backing_off(self) -> Self {
         Wait {
             backs_off: true,
             ..self
@@ -82,19 +82,19 @@ impl<'a> Wait<'a> {
     }
 
     /// Adds to the limit what the machine's stalls take meanwhile.
-    pub fn granted_by(self, watch: &'a Watch) -> Self {
+    pub(crate) fn granted_by(self, watch: &'a Watch) -> Self {
         Wait {
             watch: Some(watch),
             ..self
         }
     }
 
-    pub fn unless(self, is_over: &'a dyn Fn() -> bool) -> Self {
+    pub(crate) fn unless(self, is_over: &'a dyn Fn() -> bool) -> Self {
         Wait { is_over, ..self }
     }
 
     /// Returns whether the condition came to hold. It is looked at first, and last.
-    pub fn until(self, mut holds: impl FnMut() -> bool) -> bool {
+    pub(crate) fn until(self, mut holds: impl FnMut() -> bool) -> bool {
         let begun = Instant::now();
         while !holds() {
             let (waited, granted_ms) = (begun.elapsed(), self.watch.map_or(0, Watch::granted_ms));

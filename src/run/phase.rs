@@ -9,7 +9,7 @@ use parking_lot::{Condvar, Mutex};
 /// The phases of a run, in order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(u8)]
-pub enum Phase {
+pub(crate) enum Phase {
     /// Clients use the cluster while faults come and go.
     Main,
     /// Faults are being healed while clients continue.
@@ -35,7 +35,7 @@ const PHASES: [Phase; 6] = [
 
 /// The current phase, shared.
 #[derive(Debug, Clone, Default)]
-pub struct Signal(Arc<Shared>);
+pub(crate) struct Signal(Arc<Shared>);
 
 #[derive(Debug, Default)]
 struct Shared {
@@ -48,12 +48,12 @@ struct Shared {
 
 impl Signal {
     /// The current phase.
-    pub fn phase(&self) -> Phase {
+    pub(crate) fn phase(&self) -> Phase {
         PHASES[usize::from(self.0.phase.load(Ordering::Acquire)).min(PHASES.len() - 1)]
     }
 
     /// Advances to `phase`. An earlier phase is ignored.
-    pub fn advance(&self, phase: Phase) {
+    pub(crate) fn advance(&self, phase: Phase) {
         // Hold the lock so that no waiter misses a change between its check and its wait.
         let _guard = self.0.has_news.lock();
         if self.0.phase.fetch_max(phase as u8, Ordering::AcqRel) < phase as u8 {
@@ -63,24 +63,24 @@ impl Signal {
         self.0.announced.notify_all();
     }
 
-    pub fn set_idle(&self, is_idle: bool) {
+    pub(crate) fn set_idle(&self, is_idle: bool) {
         self.0.is_idle.store(is_idle, Ordering::Relaxed);
     }
 
     /// Whether faults keep the cluster nearly idle.
-    pub fn is_idle(&self) -> bool {
+    pub(crate) fn is_idle(&self) -> bool {
         self.phase() == Phase::Main && self.0.is_idle.load(Ordering::Relaxed)
     }
 
     /// Says that something has happened that a fault may wait for.
-    pub fn announce(&self) {
+    pub(crate) fn announce(&self) {
         *self.0.has_news.lock() = true;
         self.0.announced.notify_all();
     }
 
     /// Waits until `deadline`, unless something was announced since the last call. Returns whether the
     /// run is still in its first phase.
-    pub fn wait_for_news(&self, deadline: Instant) -> bool {
+    pub(crate) fn wait_for_news(&self, deadline: Instant) -> bool {
         let mut has_news = self.0.has_news.lock();
         let is_main = || self.phase() == Phase::Main;
         (self.0.announced).wait_while_until(
@@ -93,7 +93,7 @@ impl Signal {
     }
 
     /// Waits until `deadline` or until the run leaves `phase`. Returns whether it is still in it.
-    pub fn wait_until(&self, deadline: Instant, phase: Phase) -> bool {
+    pub(crate) fn wait_until(&self, deadline: Instant, phase: Phase) -> bool {
         let mut guard = self.0.has_news.lock();
         while self.phase() == phase {
             if Instant::now() >= deadline {

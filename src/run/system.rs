@@ -1,15 +1,15 @@
 //! The system under test: its definition, filled in for one run's nodes, one group at a time.
 
 mod access;
-pub mod commands;
-pub mod failpoints;
-pub mod groups;
+pub(crate) mod commands;
+pub(crate) mod failpoints;
+pub(crate) mod groups;
 mod inventory;
 mod joining;
 mod load;
-pub mod members;
+pub(crate) mod members;
 mod nodes;
-pub mod probe;
+pub(crate) mod probe;
 mod steps;
 mod wrapped;
 
@@ -42,7 +42,7 @@ use crate::store::RunFolder;
 
 /// One group of the system's nodes, or all if it has no groups. Nodes are numbered within it.
 #[derive(Clone)]
-pub struct System {
+pub(crate) struct System {
     /// Whether it is the run's main group.
     pub is_main: bool,
     pub definition: Arc<Definition>,
@@ -81,7 +81,7 @@ pub struct System {
 
 impl System {
     /// Finds the group's program, and gives each of its nodes its place in the run folder.
-    pub fn local(
+    pub(crate) fn local(
         plan: SystemPlan,
         setting: &Setting,
         folder: &RunFolder,
@@ -144,12 +144,12 @@ impl System {
     }
 
     /// Says which programs of the run are not of the nodes' installation, if any.
-    pub fn mix(&self) -> Option<String> {
+    pub(crate) fn mix(&self) -> Option<String> {
         inventory::mix(&self.programs)
     }
 
     /// Creates the group for nodes on hosts or in containers.
-    pub fn remote(
+    pub(crate) fn remote(
         plan: SystemPlan,
         setting: &Setting,
         folder: &RunFolder,
@@ -203,7 +203,7 @@ impl System {
     }
 
     /// Returns the names to look up for the program of remote nodes. Empty means this executable.
-    pub fn remote_programs(&self) -> Vec<String> {
+    pub(crate) fn remote_programs(&self) -> Vec<String> {
         match &self.plan.binary {
             Some(binary) => vec![binary.display().to_string()],
             None => self.candidates(),
@@ -211,7 +211,7 @@ impl System {
     }
 
     /// Returns its name as a group, if the system has several.
-    pub fn group(&self) -> Option<&str> {
+    pub(crate) fn group(&self) -> Option<&str> {
         self.definition
             .group
             .as_deref()
@@ -219,22 +219,22 @@ impl System {
     }
 
     /// Returns the Raft group that faults and commands aim at, if the definition declares any.
-    pub fn aimed_raft_group(&self) -> Option<&str> {
+    pub(crate) fn aimed_raft_group(&self) -> Option<&str> {
         self.raft_groups.as_ref().map(|groups| &*groups.aimed)
     }
 
     /// Returns whether its leader is inferred. Between two nodes, traffic has no centre.
-    pub fn infers_leader(&self) -> bool {
+    pub(crate) fn infers_leader(&self) -> bool {
         self.is_main && self.definition.infers_leader() && self.nodes_count() >= 3
     }
 
     /// Returns where clients and probes reach the named port of node `at`.
-    pub fn address(&self, port: &str, at: usize) -> SocketAddr {
+    fn address(&self, port: &str, at: usize) -> SocketAddr {
         (self.places[at].ip, self.definition.port_of(port, at)).into()
     }
 
     /// Returns where node `at` must accept connections to be ready. Port 0 stands for nowhere.
-    pub fn ready_address(&self, at: usize) -> SocketAddr {
+    pub(crate) fn ready_address(&self, at: usize) -> SocketAddr {
         match &self.definition.ready {
             ready if ready.only_ask => (self.places[at].ip, 0).into(),
             ready => self.address(&ready.port, at),
@@ -242,7 +242,7 @@ impl System {
     }
 
     /// Returns the ports that each node has on the shared loopback. Empty if they have none.
-    pub fn localhost(&self) -> Vec<(Name, Vec<u16>)> {
+    pub(crate) fn localhost(&self) -> Vec<(Name, Vec<u16>)> {
         let names = self.definition.localhost.keys();
         let ports = (0..)
             .map(|at| Vec::from_iter(names.clone().map(|name| self.definition.port_of(name, at))));
@@ -255,12 +255,12 @@ impl System {
     }
 
     /// Returns the names of its nodes.
-    pub fn names(&self) -> &[Name] {
+    pub(crate) fn names(&self) -> &[Name] {
         &self.plan.nodes
     }
 
     /// Describes the system and its program for the user.
-    pub fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         let mut text = match self.group() {
             Some(group) => format!("group {group} ({}):", self.names().join(" ")),
             None => self.definition.name.clone(),
@@ -307,7 +307,7 @@ impl System {
     }
 
     /// Returns the path and content of each file that the definition gives node `at`.
-    pub fn files(&self, at: usize) -> Result<Vec<(PathBuf, String)>> {
+    pub(crate) fn files(&self, at: usize) -> Result<Vec<(PathBuf, String)>> {
         let scope = self.scope(at)?;
         let files = self.definition.files.iter().filter(|file| file.on.has(at));
         let files =
@@ -317,7 +317,7 @@ impl System {
     }
 
     /// Returns what is copied into node `at`'s container, each after its path there.
-    pub fn copies(&self, at: usize) -> Result<Vec<(&str, PathBuf)>> {
+    pub(crate) fn copies(&self, at: usize) -> Result<Vec<(&str, PathBuf)>> {
         let (scope, copies) = (self.scope(at)?, self.definition.copy.iter());
         copies
             .map(|(to, from)| Ok((to.as_str(), scope.expand(from)?.into())))
@@ -325,14 +325,14 @@ impl System {
     }
 
     /// Returns node `at`'s logs other than its standard streams, as paths on its host.
-    pub fn own_logs(&self, at: usize) -> Result<Vec<PathBuf>> {
+    pub(crate) fn own_logs(&self, at: usize) -> Result<Vec<PathBuf>> {
         let scope = self.scope(at)?;
         let files = self.definition.logs.files.iter();
         files.map(|file| Ok(scope.expand(file)?.into())).collect()
     }
 
     /// Returns the local paths of all that node `at` logs.
-    pub fn log_files(&self, folder: &RunFolder, at: usize) -> BTreeSet<PathBuf> {
+    pub(crate) fn log_files(&self, folder: &RunFolder, at: usize) -> BTreeSet<PathBuf> {
         // Paths with invalid placeholders were rejected before the nodes started.
         let own = self.own_logs(at).unwrap_or_default();
         let own = own.iter().map(|log| self.kept(folder, at, log));
@@ -342,7 +342,7 @@ impl System {
     }
 
     /// Returns the local path of one of node `at`'s logs.
-    pub fn kept(&self, folder: &RunFolder, at: usize, log: &Path) -> PathBuf {
+    pub(crate) fn kept(&self, folder: &RunFolder, at: usize, log: &Path) -> PathBuf {
         if self.is_local {
             return log.to_owned();
         }
@@ -353,7 +353,7 @@ impl System {
     }
 
     /// Returns the nodes with their client addresses.
-    pub fn client_nodes(&self) -> Arc<[Node]> {
+    pub(crate) fn client_nodes(&self) -> Arc<[Node]> {
         client_nodes(&self.definition, &self.places)
     }
 
@@ -365,27 +365,27 @@ impl System {
     }
 
     /// Returns the number of nodes.
-    pub fn nodes_count(&self) -> usize {
+    pub(crate) fn nodes_count(&self) -> usize {
         self.places.len()
     }
 
     /// Returns the name, address and folders of node `at`.
-    pub fn place(&self, at: usize) -> &Place {
+    pub(crate) fn place(&self, at: usize) -> &Place {
         &self.places[at]
     }
 
     /// Returns the shell of node `at`, or `None` if commands for it run locally.
-    pub fn shell(&self, at: usize) -> Option<&Shell> {
+    fn shell(&self, at: usize) -> Option<&Shell> {
         self.shells.get(at)?.as_ref()
     }
 
     /// Returns the placeholder values for node `at`.
-    pub fn scope(&self, at: usize) -> Result<Scope> {
+    pub(crate) fn scope(&self, at: usize) -> Result<Scope> {
         self.scope_of(at, &self.program)
     }
 
     /// Returns the placeholder values for a request about node `at` to node `asked`.
-    pub fn scope_asking(&self, at: usize, asked: usize) -> Result<Scope> {
+    pub(crate) fn scope_asking(&self, at: usize, asked: usize) -> Result<Scope> {
         Ok(self.layout().asking(self.scope(at)?, asked))
     }
 
@@ -422,7 +422,7 @@ impl System {
     }
 
     /// Resolves a program name from the definition to the path to execute.
-    pub fn program_named(&self, name: &str) -> PathBuf {
+    fn program_named(&self, name: &str) -> PathBuf {
         let beside = self
             .tools_folder()
             .filter(|_| !name.contains('/'))

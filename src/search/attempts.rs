@@ -11,8 +11,7 @@ pub(super) const HIT_TURNS: u64 = 2;
 
 /// How often something was tried.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct Tries {
+pub(crate) struct Tries {
     /// The attempts in which it fired.
     pub fired: u64,
     /// The others.

@@ -40,23 +40,23 @@ use crate::plan::PlanError;
 use crate::store::StoreError;
 pub(crate) use cell::Cell;
 pub(crate) use doubt::Doubt;
-pub use failure::Failure;
+pub(crate) use failure::Failure;
 pub(crate) use generator::PlanGenerator;
 pub(crate) use omissions::Omission;
 pub(crate) use problem::{Inherited, PLANS_FOLDER, Problem, Status};
-pub use reach::Reach;
+pub(crate) use reach::Reach;
 pub(crate) use runs::{Campaign, Job, Progress, Rules, is_suspect};
-pub use shard::Shard;
+pub(crate) use shard::Shard;
 pub(crate) use summary::SUMMARY_FILE;
-pub use summary::{CellSummary, Part, Summary};
-pub use untried::Untried;
+pub(crate) use summary::{CellSummary, Part, Summary};
+pub(crate) use untried::Untried;
 
 /// A run count at or above this value means as many runs as fit the time budget.
 pub(crate) const RUNS_UNLIMITED: u64 = 1_000_000;
 
 /// An error that stops a campaign.
 #[derive(Debug, thiserror::Error)]
-pub enum CampaignError {
+pub(crate) enum CampaignError {
     /// A run's plan could not be made.
     #[error(transparent)]
     Plan(#[from] PlanError),

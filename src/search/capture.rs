@@ -33,11 +33,11 @@ pub(crate) struct Captured {
 }
 
 impl Captured {
-    pub fn folder(&self) -> Option<&PathBuf> {
+    pub(crate) fn folder(&self) -> Option<&PathBuf> {
         self.run.as_ref()?.folder.as_ref()
     }
 
-    pub fn why_not_found(&self) -> String {
+    pub(crate) fn why_not_found(&self) -> String {
         let other = String::from_iter(
             self.other
                 .iter()
@@ -52,7 +52,7 @@ impl Captured {
 
 impl Capture<'_> {
     /// Tries excerpts of the failing plan with one seed after the other.
-    pub fn search(&self, mut original: Original) -> Result<Captured> {
+    pub(crate) fn search(&self, mut original: Original) -> Result<Captured> {
         original.plan.make_deterministic();
         original.plan.validate().map_err(Error::usage)?;
         let runner = Runner::of_plan(&original.plan, self.store, self.jobs, self.interrupt)?;

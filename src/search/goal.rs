@@ -25,7 +25,7 @@ pub(crate) enum Shown {
 
 impl Goal {
     /// Like [`Goal::shown_by`], for a system that is known to have these failures too.
-    pub fn shown_among(&self, run: &RunSummary, rivals: &[Fingerprint]) -> Shown {
+    pub(crate) fn shown_among(&self, run: &RunSummary, rivals: &[Fingerprint]) -> Shown {
         match (self.shown_by(run), &self.0) {
             (Shown::Failure(found), Some(own)) => {
                 let best = run
@@ -46,7 +46,7 @@ impl Goal {
         }
     }
 
-    pub fn shown_by(&self, run: &RunSummary) -> Shown {
+    pub(crate) fn shown_by(&self, run: &RunSummary) -> Shown {
         let is_wanted = |other: &Fingerprint| self.0.as_ref().is_none_or(|own| own.covers(other));
         let is_accepted = self.0.iter().any(|own| {
             run.accepted

@@ -49,7 +49,7 @@ pub(crate) struct Imaged {
 
 impl Imaged {
     /// Returns the outcome that stands for all.
-    pub fn worst(self) -> Outcome {
+    pub(crate) fn worst(self) -> Outcome {
         self.failures.into_iter().next().unwrap_or(self.run)
     }
 }

@@ -25,8 +25,7 @@ const TRIED_TURNS: u64 = 12;
 /// The counts of one run, or the sums of several.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
-pub struct Instrumentation {
+pub(crate) struct Instrumentation {
     /// For each assertion that should be reached, by its message, how many runs reached it.
     pub assertions: BTreeMap<String, u64>,
     /// The nodes and tests that wrote no catalog. `assertions` lacks those of theirs that never ran.

@@ -23,13 +23,13 @@ use crate::plan::format::SystemPlan;
 use crate::plan::{PlanError, programs};
 use crate::report::progress::inform;
 use crate::store::StoreError;
-pub use listing::render_list;
+pub(crate) use listing::render_list;
 use package::{Package, expand_home};
-pub use table::{Behaviour, Expect, Table};
+pub(crate) use table::{Behaviour, Expect, Table};
 
 /// The configuration for reproducing known behaviours.
 #[derive(Debug)]
-pub struct Search<'a> {
+pub(crate) struct Search<'a> {
     /// The table.
     pub table: &'a Table,
     /// The behaviours to run.

@@ -82,7 +82,7 @@ pub(crate) struct Pace {
 
 impl Pace {
     /// Begins to measure the machine, and the disk of `store`.
-    pub fn new(store: &Path) -> Self {
+    pub(crate) fn new(store: &Path) -> Self {
         Pace {
             room: Admission::new(processors()),
             readings: gauge::start(store),
@@ -90,7 +90,7 @@ impl Pace {
     }
 
     /// Takes in the new readings. `folder_of` knows each run by its number in the room.
-    pub fn update(&mut self, folder_of: impl Fn(u64) -> Option<PathBuf>) {
+    pub(crate) fn update(&mut self, folder_of: impl Fn(u64) -> Option<PathBuf>) {
         for (reading, runs) in self.readings.try_iter() {
             tracing::debug!(?reading, ?runs, "measured the machine");
             let usage_of = |number| runs.get(&folder_of(number)?).copied();
@@ -108,7 +108,7 @@ pub(crate) struct Ticks {
 
 impl Ticks {
     #[cfg(target_os = "linux")]
-    pub fn now() -> Option<Self> {
+    pub(crate) fn now() -> Option<Self> {
         use procfs::CurrentSI;
         let time = procfs::KernelStats::current().ok()?.total;
         let idle = time.idle + time.iowait.unwrap_or(0);
@@ -120,12 +120,12 @@ impl Ticks {
     }
 
     #[cfg(not(target_os = "linux"))]
-    pub fn now() -> Option<Self> {
+    fn now() -> Option<Self> {
         None
     }
 
     /// Returns how busy the processors have been since.
-    pub fn busy_percent(self) -> Option<u64> {
+    pub(crate) fn busy_percent(self) -> Option<u64> {
         let now = Ticks::now()?;
         let idle = (100 * now.idle.saturating_sub(self.idle))
             .checked_div(now.all.saturating_sub(self.all))?;

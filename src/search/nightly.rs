@@ -59,7 +59,7 @@ pub(crate) struct Ended {
 
 impl Nightly {
     /// Plans the cells. `typed` holds the options as words. `fresh_seed` applies unless they give one.
-    pub fn plan(args: &CampaignArgs, typed: &[String], fresh_seed: u64) -> Result<Self> {
+    pub(crate) fn plan(args: &CampaignArgs, typed: &[String], fresh_seed: u64) -> Result<Self> {
         // These say which campaign to make, and are no part of it.
         let mut typed = typed.to_vec();
         typed.retain(|word| word != "--fresh" && word != "--resume");
@@ -79,18 +79,18 @@ impl Nightly {
     }
 
     /// Returns the options that all cells share, with those of the file.
-    pub fn args(&self) -> &CampaignArgs {
+    pub(crate) fn args(&self) -> &CampaignArgs {
         &self.requests[0].args
     }
 
     /// Returns the job that `--emit` asks for.
-    pub fn job(&self) -> Result<Option<String>> {
+    pub(crate) fn job(&self) -> Result<Option<String>> {
         let emit = |engine| jobs::emit(engine, self.args(), &self.typed, &self.cells);
         self.args().spread.emit.map(emit).transpose()
     }
 
     /// Returns the summary of the campaign before its first run.
-    pub fn empty_summary(&self, tell: &mut dyn FnMut(Event<'_>)) -> Result<Summary> {
+    pub(crate) fn empty_summary(&self, tell: &mut dyn FnMut(Event<'_>)) -> Result<Summary> {
         let (args, cells) = (self.args(), &self.cells);
         let mut summary = Summary::new(
             cells[0].plan.seed,
@@ -106,7 +106,7 @@ impl Nightly {
     }
 
     /// Runs the `wanted` campaign, or resumes it if the store has it unfinished for the same system.
-    pub fn run(
+    pub(crate) fn run(
         &mut self,
         wanted: Summary,
         interrupt: &Interrupt,

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 /// How often a plan failed.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Rate {
+pub(crate) struct Rate {
     /// The runs that failed.
     pub failed: u64,
     /// All runs.
@@ -22,13 +22,13 @@ const BETA: f64 = 0.2;
 
 impl Rate {
     /// Counts one run.
-    pub fn add(&mut self, has_failed: bool) {
+    pub(crate) fn add(&mut self, has_failed: bool) {
         self.failed += u64::from(has_failed);
         self.runs += 1;
     }
 
     /// Returns Wilson's 95 % score interval.
-    pub fn interval(self) -> (f64, f64) {
+    pub(crate) fn interval(self) -> (f64, f64) {
         const Z: f64 = 1.959_964;
         let (failed, runs) = (self.failed as f64, self.runs as f64);
         let middle = (failed + Z * Z / 2.0) / (runs + Z * Z);
@@ -39,7 +39,7 @@ impl Rate {
 
     /// Decides by Wald's sequential probability ratio test whether the true rate reaches `wanted`.
     /// Returns `None` if that takes more runs.
-    pub fn reaches(self, wanted: f64) -> Option<bool> {
+    pub(crate) fn reaches(self, wanted: f64) -> Option<bool> {
         let per_pass = ((1.0 - wanted) / (1.0 - wanted / CONTRAST)).ln();
         let evidence =
             self.failed as f64 * CONTRAST.ln() + (self.runs - self.failed) as f64 * per_pass;
@@ -51,7 +51,7 @@ impl Rate {
     }
 
     /// Returns how many passing runs in a row have a chance below 1 % at the low end of the interval.
-    pub fn runs_to_rule_out(self) -> u64 {
+    pub(crate) fn runs_to_rule_out(self) -> u64 {
         (0.01_f64.ln() / (1.0 - self.interval().0.max(1e-4)).ln()).ceil() as u64
     }
 
@@ -78,7 +78,7 @@ impl Rate {
     }
 
     /// Formats as `13 of 20 (65 %, 95 % interval 43 to 82 %)`.
-    pub fn with_interval(self) -> String {
+    pub(crate) fn with_interval(self) -> String {
         let (low, high) = self.interval();
         let percent = 100.0 * self.failed as f64 / self.runs.max(1) as f64;
         format!(

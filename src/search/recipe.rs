@@ -27,7 +27,7 @@ const OVERHEAD_MS: u64 = 5_000;
 /// How the runs compare with what is known.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Status {
+pub(crate) enum Status {
     /// The runs gave the expected result.
     AsKnown,
     /// A control was invalid, or no run showed the anomaly.
@@ -44,7 +44,7 @@ pub enum Status {
 
 impl Status {
     /// Returns the display name.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Status::AsKnown => "as known",
             Status::NotAsKnown => "NOT AS KNOWN",
@@ -57,7 +57,7 @@ impl Status {
 }
 
 /// Returns the exit code. Success needs the known result from all searches that were asked for.
-pub fn exit(statuses: &[Status], asked: usize) -> Exit {
+fn exit(statuses: &[Status], asked: usize) -> Exit {
     let exits = statuses.iter().map(|status| match status {
         Status::AsKnown => Exit::Valid,
         Status::NotAsKnown => Exit::Violation,
@@ -79,7 +79,7 @@ pub(crate) struct Finding {
 }
 
 impl Finding {
-    pub fn new(status: Status, reason: impl ToString) -> Self {
+    pub(crate) fn new(status: Status, reason: impl ToString) -> Self {
         Finding {
             status,
             reason: Some(reason.to_string()),
@@ -192,7 +192,7 @@ pub(crate) struct Recipe<'a> {
 
 impl<'a> Recipe<'a> {
     /// Begins the search. Its status is `status` until a run has ended.
-    pub fn begin(self, status: Status) -> Box<dyn Search + 'a> {
+    pub(crate) fn begin(self, status: Status) -> Box<dyn Search + 'a> {
         Box::new(Seeds {
             left: 0..self.runs_max,
             recipe: self,
@@ -206,7 +206,7 @@ impl<'a> Recipe<'a> {
         })
     }
 
-    pub fn plan(&self, seed: u64) -> Result<Plan> {
+    pub(crate) fn plan(&self, seed: u64) -> Result<Plan> {
         let options: Vec<&str> = self.options.iter().map(String::as_str).collect();
         plan::of_options(&options, self.schedule, self.run_time_ms, seed)
             .map_err(basics::Error::usage)

@@ -51,7 +51,7 @@ pub(crate) struct Replays {
 
 impl Replays {
     /// Adds runs until there are `times`. `on_run` gets each with its number.
-    pub fn make(
+    pub(crate) fn make(
         &mut self,
         runner: &mut Runner,
         plan: &Plan,
@@ -71,7 +71,7 @@ impl Replays {
     }
 
     /// Returns how many runs were invalid. One that could not be made does not count.
-    pub fn rate(&self) -> Rate {
+    pub(crate) fn rate(&self) -> Rate {
         let mut rate = Rate::default();
         for run in self.runs.iter().filter(|run| run.exit() != Exit::NotRun) {
             rate.add(run.verdict == Verdict::Invalid);
@@ -80,7 +80,7 @@ impl Replays {
     }
 
     /// Returns the exit code of the worst run.
-    pub fn exit(&self) -> Exit {
+    pub(crate) fn exit(&self) -> Exit {
         let exits = self.runs.iter().map(RunSummary::exit);
         exits.reduce(Exit::worse).unwrap_or(Exit::Undecided)
     }

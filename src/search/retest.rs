@@ -83,7 +83,7 @@ fn is_hidden(inconclusive: u64, conclusive: u64) -> bool {
 }
 
 impl Retest {
-    pub fn of_rate(measured: Rate) -> Self {
+    pub(crate) fn of_rate(measured: Rate) -> Self {
         Retest {
             measured,
             ..Retest::default()
@@ -92,7 +92,13 @@ impl Retest {
 
     /// Runs the plan until it fails, or has passed often enough with the passes of `self`. Returns
     /// only the new runs.
-    pub fn run(self, plan: &Plan, past: &Past, extent: Extent, trials: &mut impl Trials) -> Retest {
+    pub(crate) fn run(
+        self,
+        plan: &Plan,
+        past: &Past,
+        extent: Extent,
+        trials: &mut impl Trials,
+    ) -> Retest {
         let (mut tally, mut familiar, mut has_same_site) = (Tally::default(), 0, false);
         let is_any_familiar =
             past.showed.is_empty() || self.measured.failed < FAMILIAR_MIN && !past.has_changed;
@@ -159,7 +165,7 @@ impl Retest {
     }
 
     /// Takes the failures for those of another bug, so that they neither confirm nor clear this one.
-    pub fn of_another_bug(self) -> Retest {
+    pub(crate) fn of_another_bug(self) -> Retest {
         Retest {
             failed: 0,
             inconclusive: self.inconclusive + self.failed,
@@ -168,7 +174,7 @@ impl Retest {
         }
     }
 
-    pub fn plus(self, other: Retest) -> Retest {
+    pub(crate) fn plus(self, other: Retest) -> Retest {
         Retest {
             measured: self.measured,
             changed: self.changed || other.changed,
@@ -190,7 +196,7 @@ impl Retest {
     }
 
     /// Returns the measured rate with these runs, if they have shown that the failure is still there.
-    pub fn pooled(self) -> Rate {
+    pub(crate) fn pooled(self) -> Rate {
         match self.failed {
             0 => self.measured,
             failed => Rate {
@@ -205,17 +211,17 @@ impl Retest {
     }
 
     /// Returns whether any number of passes could show a fix.
-    pub fn can_show_fix(self) -> bool {
+    pub(crate) fn can_show_fix(self) -> bool {
         self.unbiased()
             .is_some_and(|rate| rate.runs_to_rule_out() <= PASSES_MAX)
     }
 
     /// Returns whether its runs so far leave the plan neither failing nor hidden by another problem.
-    pub fn is_undisturbed(self) -> bool {
+    pub(crate) fn is_undisturbed(self) -> bool {
         self.failed == 0 && !self.changed && !is_hidden(self.inconclusive, self.passed)
     }
 
-    pub fn passes_left(self) -> u64 {
+    pub(crate) fn passes_left(self) -> u64 {
         self.passes_needed().saturating_sub(self.passed).max(1)
     }
 
@@ -226,27 +232,27 @@ impl Retest {
     }
 
     /// Returns the probability with which the passes would have shown the failure, were it still there.
-    pub fn confidence(self) -> f64 {
+    pub(crate) fn confidence(self) -> f64 {
         let is_evidence = !self.changed && self.failed == 0 && self.exercised > 0;
         self.unbiased()
             .filter(|_| is_evidence)
             .map_or(0.0, |rate| rate.confidence_after(self.passed))
     }
 
-    pub fn has_passed(self) -> bool {
+    pub(crate) fn has_passed(self) -> bool {
         self.failed == 0 && self.exercised > 0 && self.passed >= self.passes_needed()
     }
 
-    pub fn is_fixed(self) -> bool {
+    pub(crate) fn is_fixed(self) -> bool {
         self.has_passed() && self.confidence() >= FIXED_CONFIDENCE
     }
 
-    pub fn is_likely_gone(self) -> bool {
+    pub(crate) fn is_likely_gone(self) -> bool {
         self.changed && self.failed == 0
             || self.confidence() >= GONE_CONFIDENCE && self.passed >= PASSES_MIN / 2
     }
 
-    pub fn has_runs(self) -> bool {
+    pub(crate) fn has_runs(self) -> bool {
         [self.failed, self.passed, self.inconclusive] != [0; 3]
     }
 }

@@ -41,7 +41,7 @@ pub(crate) const DISK_CONTROLS: u64 = 2;
 
 /// The result of one run.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-pub struct RunSummary {
+pub(crate) struct RunSummary {
     /// The run's place in the campaign over all shards, from 1.
     #[serde(default)]
     pub number: u64,
@@ -223,7 +223,7 @@ pub(crate) struct Study {
 
 impl RunSummary {
     /// Returns the verdict and its reason in one line.
-    pub fn message(&self) -> String {
+    pub(crate) fn message(&self) -> String {
         if self.verdict == Verdict::Unknown && !self.cell.is_empty() && !self.lacking.is_empty() {
             let kinds = self.lacking.join(", ");
             return format!("valid if another run shows an effect of {kinds}: this one does not");
@@ -345,7 +345,7 @@ impl RunSummary {
         )
     }
 
-    pub fn has(&self, signature: &Signature) -> bool {
+    pub(crate) fn has(&self, signature: &Signature) -> bool {
         self.signature.as_ref() == Some(signature)
     }
 

@@ -79,7 +79,7 @@ pub(crate) struct Finished {
 
 impl Finished {
     /// Keeps the run's folder if it is evidence, and removes it otherwise.
-    pub fn close(mut self, is_evidence: bool) -> Result<RunSummary, StoreError> {
+    pub(crate) fn close(mut self, is_evidence: bool) -> Result<RunSummary, StoreError> {
         for other in self.others {
             let is_evidence = is_evidence && !other.summary.is_valid();
             other.close(is_evidence)?;
@@ -94,7 +94,7 @@ impl Finished {
 
 impl<T> Runner<T> {
     /// Prepares to make up to `jobs` runs at a time, with their folders in `store`.
-    pub fn new(store: &Path, jobs: u64, interrupt: &Interrupt) -> Self {
+    pub(crate) fn new(store: &Path, jobs: u64, interrupt: &Interrupt) -> Self {
         let machine = Machine {
             slots: Slots::new(jobs, Instant::now()),
             pace: None,
@@ -104,7 +104,7 @@ impl<T> Runner<T> {
     }
 
     /// Returns a runner for a search on another thread. Together they keep to this one's limits.
-    pub fn sibling<U>(&self) -> Runner<U> {
+    pub(crate) fn sibling<U>(&self) -> Runner<U> {
         Runner::on(
             self.machine.clone(),
             &self.store,
@@ -130,14 +130,14 @@ impl<T> Runner<T> {
     }
 
     /// Prepares to make as many runs at a time as the machine has room for.
-    pub fn paced(store: &Path, interrupt: &Interrupt) -> Self {
+    pub(crate) fn paced(store: &Path, interrupt: &Interrupt) -> Self {
         let runner = Runner::new(store, u64::MAX, interrupt);
         runner.machine.lock().pace = Some(Pace::new(store));
         runner
     }
 
     /// Prepares `jobs` runs of a plan at a time, or else as many as the machine has room for.
-    pub fn of_plan(
+    pub(crate) fn of_plan(
         plan: &Plan,
         store: &Path,
         jobs: Option<u64>,
@@ -150,31 +150,31 @@ impl<T> Runner<T> {
     }
 
     /// Returns how many runs are under way.
-    pub fn under_way(&self) -> u64 {
+    pub(crate) fn under_way(&self) -> u64 {
         self.active.len() as u64
     }
 
     /// Returns the tags of the runs under way.
-    pub fn tags(&self) -> impl Iterator<Item = &T> {
+    pub(crate) fn tags(&self) -> impl Iterator<Item = &T> {
         self.active.values().map(|run| &run.tag)
     }
 
     /// Returns whether the user has asked to stop.
-    pub fn is_stopped(&self) -> bool {
+    pub(crate) fn is_stopped(&self) -> bool {
         self.interrupt.asked()
     }
 
     /// Returns whether another run may start now.
-    pub fn has_room(&self) -> bool {
+    pub(crate) fn has_room(&self) -> bool {
         self.under_way() < self.jobs && !self.is_stopped()
     }
 
     /// Returns whether no run is under way, and none waits for the runs of a sibling.
-    pub fn is_idle(&self) -> bool {
+    pub(crate) fn is_idle(&self) -> bool {
         self.active.is_empty() && !self.is_waiting
     }
 
-    pub fn has_waiting_sibling(&self) -> bool {
+    pub(crate) fn has_waiting_sibling(&self) -> bool {
         self.machine
             .lock()
             .slots
@@ -184,13 +184,17 @@ impl<T> Runner<T> {
     }
 
     /// Returns how much of the time since its creation has gone to its siblings.
-    pub fn lent_ms(&self) -> u64 {
+    pub(crate) fn lent_ms(&self) -> u64 {
         ms(self.machine.lock().slots.lent(self.search, Instant::now()))
     }
 
     /// Starts a run if it is this runner's turn, and the machine can bear `plan` beside the others.
     /// Only then does `prepare` give the tag and the exact plan. Returns whether the run has started.
-    pub fn try_start(&mut self, plan: &Plan, prepare: impl FnOnce() -> (T, Arc<Plan>)) -> bool {
+    pub(crate) fn try_start(
+        &mut self,
+        plan: &Plan,
+        prepare: impl FnOnce() -> (T, Arc<Plan>),
+    ) -> bool {
         // The boots of one run take all the room that there is.
         let boots = |plan: &Plan| {
             plan.images
@@ -213,7 +217,7 @@ impl<T> Runner<T> {
     }
 
     /// Starts a run on a thread of its own.
-    pub fn start(&mut self, tag: T, plan: Arc<Plan>) {
+    pub(crate) fn start(&mut self, tag: T, plan: Arc<Plan>) {
         self.start_on(&mut self.machine.clone().lock(), tag, plan);
     }
 
@@ -252,7 +256,7 @@ impl<T> Runner<T> {
 
     /// Asks the runs with some tags to heal their faults and end, as Ctrl-C does. A run that has no
     /// folder yet is missed.
-    pub fn stop(&self, is_due: impl Fn(&T) -> bool) {
+    pub(crate) fn stop(&self, is_due: impl Fn(&T) -> bool) {
         let due = self.active.values().filter(|run| is_due(&run.tag));
         for folder in due.filter_map(|run| self.interrupt.run_of(run.thread)) {
             if let Err(error) = std::fs::write(folder.join(STOP_FILE), "") {
@@ -263,7 +267,7 @@ impl<T> Runner<T> {
 
     /// Waits until a run ends, and passes on the notices of all. Returns `None` if none is under
     /// way. A run has an error only if its folder could not be created.
-    pub fn wait(&mut self, watch: &mut dyn FnMut(&Plan, &Notice)) -> Option<Ended<T>> {
+    pub(crate) fn wait(&mut self, watch: &mut dyn FnMut(&Plan, &Notice)) -> Option<Ended<T>> {
         if self.active.is_empty() {
             return None;
         }
@@ -271,7 +275,7 @@ impl<T> Runner<T> {
     }
 
     /// Like `wait`, but returns `None` after `limit`, and no sooner.
-    pub fn wait_for(
+    pub(crate) fn wait_for(
         &mut self,
         limit: Duration,
         watch: &mut dyn FnMut(&Plan, &Notice),
@@ -329,12 +333,16 @@ impl<T> Drop for Runner<T> {
 impl Runner {
     /// Makes up to `wanted` runs of one plan, all at once. Runs that were cut short are left out, and
     /// valid runs lose their folders.
-    pub fn repeat(&mut self, plan: &Plan, wanted: u64) -> Result<Vec<RunSummary>, StoreError> {
+    pub(crate) fn repeat(
+        &mut self,
+        plan: &Plan,
+        wanted: u64,
+    ) -> Result<Vec<RunSummary>, StoreError> {
         self.make(&mut (0..wanted).map(|_| plan.clone()))
     }
 
     /// Like `repeat`, for as many of the next plans as there is room for.
-    pub fn make(
+    pub(crate) fn make(
         &mut self,
         plans: &mut dyn Iterator<Item = Plan>,
     ) -> Result<Vec<RunSummary>, StoreError> {

@@ -56,7 +56,7 @@ pub(crate) struct Search<'a, T> {
 impl<'a, T: Trials> Search<'a, T> {
     /// Races the guesses: the next run goes to the one that promises the most failures per second.
     /// If none reaches a target in time, the one that failed most often wins. Returns `None` if none failed.
-    pub fn reproduce(
+    pub(crate) fn reproduce(
         original: &'a Original,
         trials: &'a mut T,
         on_step: &'a mut dyn FnMut(&Plan, Rate),
@@ -133,7 +133,7 @@ impl<'a, T: Trials> Search<'a, T> {
     }
 
     /// Takes all steps of `whitewater shrink`.
-    pub fn shrink(&mut self) {
+    pub(crate) fn shrink(&mut self) {
         self.remove_faults(SEARCH_PERCENT, SEARCH_PERCENT);
         for step in steps::ALL {
             self.repeat(step, SEARCH_PERCENT);
@@ -141,7 +141,7 @@ impl<'a, T: Trials> Search<'a, T> {
     }
 
     /// Removes faults until `percent` of the time, or `long_percent` while more than a few are left.
-    pub fn remove_faults(&mut self, percent: u64, long_percent: u64) {
+    pub(crate) fn remove_faults(&mut self, percent: u64, long_percent: u64) {
         let is_long = |plan: &Plan| plan.schedule.faults.len() > steps::WINDOW;
         let mut reached = self.target;
         loop {
@@ -208,7 +208,7 @@ impl<'a, T: Trials> Search<'a, T> {
     }
 
     /// Takes a step as often as it leads to a plan that fails at the target rate.
-    pub fn repeat(&mut self, step: steps::Step, percent: u64) {
+    pub(crate) fn repeat(&mut self, step: steps::Step, percent: u64) {
         while let Some(smaller) = self.first(step(&self.plan, self.original), percent) {
             self.accept(smaller);
         }
@@ -242,7 +242,7 @@ impl<'a, T: Trials> Search<'a, T> {
 
     /// Measures the plan with new runs, since those that chose it overstate its rate. Undoes steps
     /// that prove to have been accepted by luck. `runs_for` says how many runs a rate calls for.
-    pub fn measure(&mut self, runs_for: impl Fn(Rate) -> u64) -> Rate {
+    pub(crate) fn measure(&mut self, runs_for: impl Fn(Rate) -> u64) -> Rate {
         // Runs that are still under way have other seeds than the failing one.
         if self.plan.deterministic.is_some() {
             self.trials.next(&[], Until::End);
@@ -269,7 +269,7 @@ impl<'a, T: Trials> Search<'a, T> {
         }
     }
 
-    pub fn tally(&self, plan: &Plan) -> Tally {
+    pub(crate) fn tally(&self, plan: &Plan) -> Tally {
         let known = self.tried.iter().find(|(tried, _)| tried == plan);
         known.map(|(_, tally)| tally.clone()).unwrap_or_default()
     }
@@ -291,7 +291,7 @@ impl<'a, T: Trials> Search<'a, T> {
     }
 
     /// Counts one more run, or returns `None` if the time is over.
-    pub fn run(&mut self, wanted: &[&Plan], percent: u64) -> Option<()> {
+    pub(crate) fn run(&mut self, wanted: &[&Plan], percent: u64) -> Option<()> {
         let next = self.trials.next(wanted, Until::Percent(percent));
         self.is_complete &= next.is_some();
         next.map(|(plan, shown)| self.tally_mut(plan).add(shown))

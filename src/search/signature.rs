@@ -16,8 +16,7 @@ use crate::symptom::{Fingerprint, Invariant, SymptomKind};
 
 /// What violations must share to count as one failure.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct Signature {
+pub(crate) struct Signature {
     /// The system's name.
     pub system: String,
     /// The workload's name.

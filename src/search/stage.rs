@@ -45,7 +45,7 @@ pub(crate) enum Stage {
 
 impl Stage {
     /// A fault that only slows or disturbs nodes can do no more than cause an election.
-    pub fn of_kind(kind: Kind) -> Self {
+    pub(crate) fn of_kind(kind: Kind) -> Self {
         match kind {
             Kind::IoError | Kind::DiskFull => Stage::DiskErrors,
             Kind::Partition | Kind::CutAfter => Stage::Partitions,
@@ -60,13 +60,13 @@ impl Stage {
     }
 
     /// Returns whether a kind of fault can bring it about. A power loss restarts a node too.
-    pub fn comes_with(self, kind: Kind) -> bool {
+    pub(crate) fn comes_with(self, kind: Kind) -> bool {
         self == Stage::of_kind(kind) || self == Stage::Restarts && kind.ends_nodes()
     }
 
     /// Returns those that a run went through. A pass counts only for what is shown to have happened,
     /// while any fault that began before a violation may have had a part in it.
-    pub fn of_run(outcome: &Outcome, aims: &Aims) -> BTreeSet<Self> {
+    pub(crate) fn of_run(outcome: &Outcome, aims: &Aims) -> BTreeSet<Self> {
         let Some((history, judged)) = &outcome.judged else {
             return BTreeSet::new();
         };

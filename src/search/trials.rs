@@ -77,7 +77,7 @@ pub(crate) struct Tally {
 }
 
 impl Tally {
-    pub fn add(&mut self, shown: Shown) {
+    pub(crate) fn add(&mut self, shown: Shown) {
         self.rate.add(matches!(shown, Shown::Failure(_)));
         self.inconclusive += u64::from(matches!(shown, Shown::Other(_) | Shown::Undecided));
         self.valid += u64::from(shown == Shown::Pass);
@@ -87,7 +87,7 @@ impl Tally {
     }
 
     /// Returns the failures among the runs that either showed the failure or passed.
-    pub fn conclusive(&self) -> Rate {
+    pub(crate) fn conclusive(&self) -> Rate {
         Rate {
             runs: self.rate.runs - self.inconclusive,
             ..self.rate
@@ -156,7 +156,7 @@ impl Seeds {
 }
 
 impl Bench {
-    pub fn new(runner: Runner<Plan>, goal: Goal, time_ms: u64) -> Self {
+    pub(crate) fn new(runner: Runner<Plan>, goal: Goal, time_ms: u64) -> Self {
         Bench {
             runner,
             goal,
@@ -178,12 +178,12 @@ impl Bench {
     }
 
     /// Returns the time that it has had of the machine.
-    pub fn elapsed_ms(&self) -> u64 {
+    pub(crate) fn elapsed_ms(&self) -> u64 {
         ms(self.start.elapsed()).saturating_sub(self.runner.lent_ms())
     }
 
     /// Copies the example into the folder of the run that was explained. Returns where it now is.
-    pub fn keep_example(&self, explained: &Path) -> Option<PathBuf> {
+    pub(crate) fn keep_example(&self, explained: &Path) -> Option<PathBuf> {
         let (from, to) = (
             self.example.as_ref()?.folder.as_ref()?,
             explained.join(MINIMAL_RUN),
@@ -202,7 +202,7 @@ impl Bench {
     }
 
     /// Explains a search that found no failing plan.
-    pub fn why_not_reached(&self) -> String {
+    pub(crate) fn why_not_reached(&self) -> String {
         if 2 * self.all.failed > self.all.runs {
             return format!(
                 "the failure showed in {} runs, but the time ended before a plan was measured (hint: a longer --time)",

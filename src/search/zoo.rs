@@ -22,7 +22,7 @@ use crate::store::StoreError;
 
 /// The configuration of a bug search.
 #[derive(Debug)]
-pub struct Zoo<'a> {
+pub(crate) struct Zoo<'a> {
     /// The bugs.
     pub bugs: &'a [Bug],
     /// Run the recipes without the bugs, once each, to see that a correct server is not blamed.
@@ -41,7 +41,7 @@ pub struct Zoo<'a> {
 
 /// The search method.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Method {
+pub(crate) enum Method {
     /// Run each bug's recipe.
     Recipes,
     /// Run a campaign.

@@ -23,7 +23,7 @@ pub(super) struct Nights<'a> {
 }
 
 impl<'a> Nights<'a> {
-    pub fn of(store: &'a Path, entries: &[Entry]) -> Self {
+    pub(crate) fn of(store: &'a Path, entries: &[Entry]) -> Self {
         let folders = entries.iter().filter(|it| it.is_campaign);
         let stored = folders.filter_map(|it| Summary::read(&it.path).ok());
         let (mut nights, mut campaigns): (Vec<_>, Vec<_>) = stored.partition(|it| it.merged > 0);
@@ -67,7 +67,7 @@ impl<'a> Nights<'a> {
     }
 
     /// Renders the page of the night that began at this time.
-    pub fn page(&self, began: &str) -> Option<String> {
+    pub(crate) fn page(&self, began: &str) -> Option<String> {
         let night = self.nights.iter().find(|it| it.began == began)?;
         Some(page::render(night, &|run| Some(self.link(run))))
     }
@@ -78,7 +78,7 @@ impl<'a> Nights<'a> {
     }
 
     /// Renders the nights, and the problems that pass the filters.
-    pub fn overview(&self, filters: &[(&str, &str)]) -> Markup {
+    pub(crate) fn overview(&self, filters: &[(&str, &str)]) -> Markup {
         let mut seen = BTreeSet::new();
         let mut problems = Vec::from_iter(self.nights.iter().flat_map(|night| &night.groups));
         // The newest night that knows a problem gives its status.

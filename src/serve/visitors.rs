@@ -16,7 +16,7 @@ pub(super) struct Visitor {
 
 impl Visitor {
     /// Returns why a request is refused.
-    pub fn refusal<B>(&self, request: &Request<B>) -> Option<&'static str> {
+    pub(crate) fn refusal<B>(&self, request: &Request<B>) -> Option<&'static str> {
         let cookies = request.headers().get_all(COOKIE).into_iter();
         let mut cookies = cookies.flat_map(|it| it.to_str().unwrap_or_default().split(';'));
         let has_cookie = cookies.any(|it| self.is_token(&self.cookie, it.trim()));
@@ -31,7 +31,7 @@ impl Visitor {
     }
 
     /// Returns the cookie that admits the later requests of a browser, if this one has the token.
-    pub fn welcome<B>(&self, request: &Request<B>) -> Option<String> {
+    pub(crate) fn welcome<B>(&self, request: &Request<B>) -> Option<String> {
         let Visitor { token, cookie, .. } = self;
         (self.names_token(request))
             .then(|| format!("{cookie}={token}; Path=/; HttpOnly; SameSite=Strict"))

@@ -42,13 +42,13 @@ pub(crate) struct Boot {
 }
 
 impl Boot {
-    pub fn write(&self, folder: &RunFolder) -> Result<()> {
+    pub(crate) fn write(&self, folder: &RunFolder) -> Result<()> {
         let json = serde_json::to_vec(self).map_err(Error::failed)?;
         Ok(folder.write(FILE, &json)?)
     }
 
     /// Reads and removes a folder's order, if it has one.
-    pub fn take(folder: &RunFolder) -> Result<Option<Self>> {
+    pub(crate) fn take(folder: &RunFolder) -> Result<Option<Self>> {
         let path = folder.path().join(FILE);
         if !path.exists() {
             return Ok(None);
@@ -59,7 +59,7 @@ impl Boot {
     }
 
     /// Returns what is left to do of a plan. The stored plan is whole, so that a replay records anew.
-    pub fn rest_of(&self, mut plan: Plan) -> Plan {
+    pub(crate) fn rest_of(&self, mut plan: Plan) -> Plan {
         (plan.schedule, plan.duration_ms) = (Default::default(), 1);
         plan.images.take_if(|_| !self.is_recorded);
         plan.faults.kinds.clear();
@@ -78,13 +78,13 @@ impl Boot {
     }
 
     /// Returns the folders that a node had before the crashes.
-    pub fn former_folders_of(&self, node: &str) -> impl Iterator<Item = PathBuf> {
+    pub(crate) fn former_folders_of(&self, node: &str) -> impl Iterator<Item = PathBuf> {
         let folders = self.parent.iter().chain([&self.source]);
         folders.map(move |folder| super::node_in(folder, node))
     }
 
     /// Returns the recording of a node, and how that node crashes.
-    pub fn origin_of(&self, node: &str) -> (PathBuf, Crash, Option<&Selection>) {
+    pub(crate) fn origin_of(&self, node: &str) -> (PathBuf, Crash, Option<&Selection>) {
         let log = super::recording_in(&self.source, node);
         match self.image.node == node {
             true => (log, self.crash, self.selection.as_ref()),

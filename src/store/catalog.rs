@@ -66,7 +66,7 @@ fn search(folder: &Path, parent: &Json, depth: usize, entries: &mut Vec<Entry>) 
 
 impl Entry {
     /// Reads a folder, however damaged. Returns `None` if it is neither a run nor a campaign.
-    pub fn read(path: &Path) -> Option<Self> {
+    pub(crate) fn read(path: &Path) -> Option<Self> {
         Some(Entry::read_in(path, &Json::Null)?.0)
     }
 
@@ -150,7 +150,7 @@ impl Entry {
     }
 
     /// Returns the names that select it in a filter on this field. A symptom counts as a cause.
-    pub fn names(&self, field: &str) -> impl Iterator<Item = &str> {
+    pub(crate) fn names(&self, field: &str) -> impl Iterator<Item = &str> {
         let symptoms = if field == "cause" {
             &self.symptoms[..]
         } else {
@@ -161,7 +161,7 @@ impl Entry {
             .chain(symptoms.iter().map(String::as_str))
     }
 
-    pub fn field(&self, name: &str) -> &str {
+    pub(crate) fn field(&self, name: &str) -> &str {
         FIELDS
             .iter()
             .position(|it| *it == name)

@@ -34,7 +34,7 @@ pub(crate) struct Unmatched {
 
 impl Finding {
     /// Returns a statement that holds unless there are problems.
-    pub fn unless(
+    pub(crate) fn unless(
         statement: impl Into<String>,
         problems: impl IntoIterator<Item = String>,
     ) -> Self {
@@ -48,14 +48,14 @@ impl Finding {
         }
     }
 
-    pub fn open(statement: impl Into<String>, why: impl Into<String>) -> Self {
+    pub(crate) fn open(statement: impl Into<String>, why: impl Into<String>) -> Self {
         Finding {
             holds: None,
             ..Finding::unless(statement, [why.into()])
         }
     }
 
-    pub fn noting(mut self, details: impl IntoIterator<Item = String>) -> Self {
+    pub(crate) fn noting(mut self, details: impl IntoIterator<Item = String>) -> Self {
         self.details.extend(details);
         self
     }

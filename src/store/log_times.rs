@@ -11,7 +11,7 @@ use std::time::Duration;
 const EXTENSION: &str = "times";
 
 /// Writes the index of a log.
-pub fn write(log: &Path, lengths: impl Iterator<Item = (u64, Duration)>) -> io::Result<()> {
+pub(crate) fn write(log: &Path, lengths: impl Iterator<Item = (u64, Duration)>) -> io::Result<()> {
     let lines = lengths.map(|(length, at)| format!("{length} {}\n", at.as_millis()));
     fs::write(
         log.with_added_extension(EXTENSION),
@@ -21,14 +21,14 @@ pub fn write(log: &Path, lengths: impl Iterator<Item = (u64, Duration)>) -> io::
 
 /// A line of a log.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Line {
+pub(crate) struct Line {
     pub number: u64,
     pub time_ms: u64,
     pub text: String,
 }
 
 /// Returns the logs below a folder that have an index, in order.
-pub fn logs_in(folder: &Path) -> Vec<PathBuf> {
+pub(crate) fn logs_in(folder: &Path) -> Vec<PathBuf> {
     let mut logs = Vec::new();
     for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
         let path = entry.path();
@@ -45,7 +45,7 @@ pub fn logs_in(folder: &Path) -> Vec<PathBuf> {
 }
 
 /// Reads the lines of a log, each with the time of its first byte.
-pub fn read(log: &Path) -> io::Result<impl Iterator<Item = Line> + use<>> {
+pub(crate) fn read(log: &Path) -> io::Result<impl Iterator<Item = Line> + use<>> {
     let index = fs::read_to_string(log.with_added_extension(EXTENSION))?;
     let entry = |line: &str| {
         line.split_once(' ')

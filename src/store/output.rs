@@ -55,7 +55,7 @@ enum Sink {
 }
 
 impl<'a> Outputs<'a> {
-    pub fn new(inputs: impl Fn() -> Vec<PathBuf> + 'a) -> Self {
+    pub(crate) fn new(inputs: impl Fn() -> Vec<PathBuf> + 'a) -> Self {
         Outputs {
             inputs: Box::new(inputs),
             claimed: Vec::new(),
@@ -65,7 +65,7 @@ impl<'a> Outputs<'a> {
     }
 
     /// Reserves standard output if the command prints JSON there.
-    pub fn with_json(mut self, prints_json: bool) -> Self {
+    pub(crate) fn with_json(mut self, prints_json: bool) -> Self {
         let stdout = Output {
             name: "-".into(),
             sink: Sink::Stdout,
@@ -77,13 +77,13 @@ impl<'a> Outputs<'a> {
     }
 
     /// For a command that replaces a file only with `--force`.
-    pub fn with_force(mut self, is_forced: bool) -> Self {
+    pub(crate) fn with_force(mut self, is_forced: bool) -> Self {
         self.may_replace = is_forced;
         self
     }
 
     /// Allows outputs in a folder that the command has yet to create.
-    pub fn creating(mut self, folder: &'a Path) -> Self {
+    pub(crate) fn creating(mut self, folder: &'a Path) -> Self {
         self.future_folder = Some(folder);
         self
     }
@@ -92,7 +92,7 @@ impl<'a> Outputs<'a> {
     ///
     /// # Errors
     /// Fails if it cannot be written, or if writing it would destroy an input or another output.
-    pub fn claim(&mut self, option: &'a str, path: &Path) -> Result<Output> {
+    pub(crate) fn claim(&mut self, option: &'a str, path: &Path) -> Result<Output> {
         let unwritable = |error: io::Error| {
             let what = format!("failed to write {}", path.display());
             match error.kind() {
@@ -134,7 +134,11 @@ impl<'a> Outputs<'a> {
     }
 
     /// Like `claim`, for an option that need not be given.
-    pub fn claim_any(&mut self, option: &'a str, path: Option<&Path>) -> Result<Option<Output>> {
+    pub(crate) fn claim_any(
+        &mut self,
+        option: &'a str,
+        path: Option<&Path>,
+    ) -> Result<Option<Output>> {
         path.map(|path| self.claim(option, path)).transpose()
     }
 
@@ -187,17 +191,17 @@ impl Sink {
 }
 
 impl Output {
-    pub fn name(&self) -> &Path {
+    pub(crate) fn name(&self) -> &Path {
         &self.name
     }
 
     /// Whether it takes only one document, so that nothing provisional may be written to it.
-    pub fn is_stream(&self) -> bool {
+    pub(crate) fn is_stream(&self) -> bool {
         !matches!(self.sink, Sink::File(_))
     }
 
     /// Writes its whole content.
-    pub fn write(&self, content: impl AsRef<[u8]>) -> Result<()> {
+    pub(crate) fn write(&self, content: impl AsRef<[u8]>) -> Result<()> {
         match self.draft().or_failed(self.failure())? {
             Some(draft) => {
                 let written = draft.as_file().write_all(content.as_ref());
@@ -210,7 +214,7 @@ impl Output {
 
     /// Like `write`, for content that is large or must be read back first. `fill` writes it into a
     /// temporary file. If `fill` fails, the output stays as it is.
-    pub fn write_with<T, E: From<Error>>(
+    pub(crate) fn write_with<T, E: From<Error>>(
         &self,
         fill: impl FnOnce(&NamedTempFile) -> Result<T, E>,
     ) -> Result<T, E> {
@@ -225,7 +229,7 @@ impl Output {
     }
 
     /// Returns what failed, for an error in writing it.
-    pub fn failure(&self) -> String {
+    pub(crate) fn failure(&self) -> String {
         format!("failed to write {self}")
     }
 

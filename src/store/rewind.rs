@@ -23,13 +23,13 @@ pub(crate) struct Rewind {
 }
 
 impl Rewind {
-    pub fn read(run: &Path) -> Option<Self> {
+    pub(crate) fn read(run: &Path) -> Option<Self> {
         serde_json::from_slice(&std::fs::read(run.join(FILE)).ok()?).ok()
     }
 
     /// Returns the last moment from which a run escaped, if any, and the next one. Returns `None` if
     /// a run escaped from the last of all.
-    pub fn turning(&self) -> Option<(Option<u64>, u64)> {
+    pub(crate) fn turning(&self) -> Option<(Option<u64>, u64)> {
         let escaped = self
             .moments
             .iter()
@@ -40,7 +40,7 @@ impl Rewind {
     }
 
     /// Says when the failure became certain, as far as the runs show.
-    pub fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         let seconds = |ms: u64| format!("{:.3} s", ms as f64 / 1e3);
         let Some((escaped, certain)) = self.turning() else {
             return "The failure was not certain at any moment that was tried.".to_owned();

@@ -16,7 +16,7 @@ pub(crate) struct Stack {
 }
 
 impl Stack {
-    pub fn read(run: &Path) -> Option<Self> {
+    pub(crate) fn read(run: &Path) -> Option<Self> {
         serde_json::from_slice(&std::fs::read(run.join(FILE)).ok()?).ok()
     }
 }

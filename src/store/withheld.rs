@@ -16,7 +16,7 @@ pub(crate) struct Withheld(HashMap<PathBuf, BTreeSet<String>>);
 
 impl Withheld {
     /// Returns whether a run around this file withholds it.
-    pub fn has(&mut self, file: &Path) -> bool {
+    pub(crate) fn has(&mut self, file: &Path) -> bool {
         file.ancestors().skip(1).any(|run| {
             let list = self.0.entry(run.to_owned()).or_insert_with(|| read(run));
             let name = file.strip_prefix(run).unwrap_or(file);

@@ -22,17 +22,18 @@ use std::collections::BTreeMap;
 
 pub use access::{Login, Tls};
 pub use commands::FaultCommand;
-pub use events::{Events, Patterns, Told};
+pub use events::{Events, Told};
 pub use failpoints::{FailpointLibrary, FailpointRequests, Failpoints};
 use faults::kinds::Kind;
 pub use liveness::Liveness;
-pub use members::{MemberRequests, Members, RaftKvMembers, Rejoin};
+pub(crate) use members::Rejoin;
+pub use members::{MemberRequests, Members, RaftKvMembers};
 pub use options::{Piece, SystemOption};
 pub use ports::NodePorts;
 use probe::client;
 pub use probe::{HttpProbe, Probe, TcpProbe};
 pub use raft::Raft;
-pub use raft_groups::RaftGroups;
+pub(crate) use raft_groups::RaftGroups;
 pub use replicas::Replicas;
 pub use roles::{Extract, Roles, Status, Test};
 use serde::{Deserialize, Serialize};
@@ -200,7 +201,6 @@ fn no_client() -> ClientOptions {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Tests {
     /// Extra environment variables. The values are templates, filled in for the first node that
     /// clients talk to.
@@ -211,7 +211,6 @@ pub struct Tests {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Disk {
     /// Only those of POSIX: a file's name needs an fsync of its directory.
     Strict,
@@ -223,7 +222,6 @@ pub enum Disk {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Faults {
     /// Fault types that the system does not tolerate or that do not apply to it, each with the
     /// reason. They are never generated, and requesting one by name is an error. A reason
@@ -299,7 +297,6 @@ pub struct List {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Node {
     /// A name for this process, so that a fault can kill or pause it without affecting the node's
     /// other processes.
@@ -309,10 +306,10 @@ pub struct Node {
     pub args: Vec<String>,
     /// Extra arguments for the first node (templates).
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub args_of_first: Vec<String>,
+    pub(crate) args_of_first: Vec<String>,
     /// Extra arguments for all other nodes (templates).
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub args_of_others: Vec<String>,
+    pub(crate) args_of_others: Vec<String>,
     /// One array of extra arguments (templates) per node, for arguments that follow no pattern.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub args_of_each: Vec<Vec<String>>,
@@ -357,7 +354,6 @@ pub struct File {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Step {
     /// The program and its arguments (templates). The program is looked up as in `[program]`,
     /// including `*` wildcards.
@@ -407,7 +403,6 @@ impl On {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Ready {
     /// The port, by name, that must accept connections.
     pub port: String,
@@ -445,7 +440,7 @@ pub struct Logs {
     pub failures: Vec<Pattern>,
     /// Patterns for lines that match `failures` but are harmless.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub except: Vec<Pattern>,
+    pub(crate) except: Vec<Pattern>,
 }
 
 impl Logs {
@@ -468,7 +463,6 @@ impl Logs {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Documented {
     /// The symptoms of the violation, such as `stale-read`.
     pub symptoms: Vec<String>,
@@ -492,7 +486,6 @@ pub struct Documented {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Crashes {
     /// Patterns for crashes that are counted but do not fail the run. They are matched against a
     /// crash's message and top stack frame, as the verdict prints them. For any other exit, they

@@ -20,16 +20,15 @@ const INCARNATION_STEP: usize = 1_000;
 
 /// A definition and the nodes it is filled in for.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct Layout<'a> {
     /// The definition.
-    pub definition: &'a Definition,
+    pub(crate) definition: &'a Definition,
     /// The nodes, in the plan's order.
-    pub nodes: &'a [Place],
+    pub(crate) nodes: &'a [Place],
     /// The folder of the definition file. Empty for a built-in definition.
-    pub here: &'a Path,
+    pub(crate) here: &'a Path,
     /// The options that the user set.
-    pub options: &'a BTreeMap<String, String>,
+    pub(crate) options: &'a BTreeMap<String, String>,
     /// What the steps have captured so far. Without it, every value has a stand-in.
     pub captured: Option<&'a Captured>,
     /// Whether the nodes resolve each other by name.

@@ -121,7 +121,7 @@ pub(crate) fn below(table: &str, mistake: workloads::clients::protocol::Invalid)
 
 impl Invalid {
     /// Returns the problem with its field, and with its line in `text`.
-    pub fn located(self, text: &str) -> Problem {
+    pub(crate) fn located(self, text: &str) -> Problem {
         Problem {
             line: line_of_field(text, &self.field),
             message: format!("`{}`: {}", self.field, self.problem.message),

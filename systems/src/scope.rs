@@ -82,7 +82,7 @@ impl Scope {
     }
 
     /// Adds `{asked.name}` and `{asked.ip}`, for a request to one node about another.
-    pub fn asking(mut self, asked: &Place) -> Self {
+    pub(crate) fn asking(mut self, asked: &Place) -> Self {
         self.set("asked.name".to_owned(), asked.name.clone());
         self.set("asked.ip".to_owned(), asked.ip.to_string());
         self

@@ -24,7 +24,7 @@ const START: &str = "exec chromium --headless $([ $(id -u) != 0 ] || echo --no-s
 const SERVER_ERROR: i32 = -32000;
 
 /// One tab. Any error in its console fails the test.
-pub struct Browser {
+pub(crate) struct Browser {
     child: Child,
     messages: Receiver<Value>,
     session: Option<Value>,
@@ -32,7 +32,7 @@ pub struct Browser {
 }
 
 impl Browser {
-    pub fn start() -> Option<Self> {
+    pub(crate) fn start() -> Option<Self> {
         let profile = there_is("chromium", "--version").then(store)?;
         let mut child = Command::new("sh")
             .args(["-c", START, text(profile.path())])
@@ -68,7 +68,7 @@ impl Browser {
     }
 
     #[track_caller]
-    pub fn call(&mut self, method: &str, params: Value) -> Value {
+    pub(crate) fn call(&mut self, method: &str, params: Value) -> Value {
         self.try_call(method, params).expect(method)
     }
 
@@ -104,11 +104,11 @@ impl Browser {
         }
     }
 
-    pub fn open(&mut self, file: &Path, fragment: &str) {
+    pub(crate) fn open(&mut self, file: &Path, fragment: &str) {
         self.go(&format!("file://{}{fragment}", text(file)));
     }
 
-    pub fn go(&mut self, url: &str) {
+    pub(crate) fn go(&mut self, url: &str) {
         self.call("Page.navigate", json!({ "url": url }));
         self.until_loaded(url);
     }
@@ -120,7 +120,7 @@ impl Browser {
     }
 
     #[track_caller]
-    pub fn eval(&mut self, expression: &str) -> Value {
+    pub(crate) fn eval(&mut self, expression: &str) -> Value {
         self.try_eval(expression).expect(expression)
     }
 
@@ -133,13 +133,13 @@ impl Browser {
 
     /// Waits for a condition. If the page navigates before it answers, the next one is asked.
     #[track_caller]
-    pub fn until(&mut self, condition: &str) {
+    pub(crate) fn until(&mut self, condition: &str) {
         eventually(condition, || self.try_eval(condition) == Ok(json!(true)));
     }
 
     /// Clicks a link, and waits until its page is loaded.
     #[track_caller]
-    pub fn follow(&mut self, selector: &str) {
+    pub(crate) fn follow(&mut self, selector: &str) {
         let link = format!("document.querySelector({selector:?})");
         let url = self.eval(&format!("{link}.href"));
         // The page may be gone before it confirms the click.
@@ -149,12 +149,12 @@ impl Browser {
 
     /// Returns the text of an element, once the page has been drawn again.
     #[track_caller]
-    pub fn text(&mut self, selector: &str) -> String {
+    pub(crate) fn text(&mut self, selector: &str) -> String {
         let text = self.eval(&format!("new Promise(requestAnimationFrame).then(() => document.querySelector({selector:?}).textContent)"));
         text.as_str().unwrap().to_owned()
     }
 
-    pub fn press(&mut self, key: &str) {
+    pub(crate) fn press(&mut self, key: &str) {
         let (code, text) = match key {
             "Tab" => (9, ""),
             "Enter" => (13, "\r"),
@@ -171,7 +171,7 @@ impl Browser {
 
     /// Moves the focus to an element by the Tab key alone.
     #[track_caller]
-    pub fn tab_to(&mut self, id: &str) {
+    pub(crate) fn tab_to(&mut self, id: &str) {
         let is_reached = (0..500).any(|_| {
             self.press("Tab");
             self.eval("document.activeElement.id") == id
@@ -180,7 +180,7 @@ impl Browser {
     }
 
     /// Sends a mouse event at this point of the window. The wheel turns away from the user.
-    pub fn mouse(&mut self, kind: &str, x: u32, y: u32) {
+    pub(crate) fn mouse(&mut self, kind: &str, x: u32, y: u32) {
         self.call("Input.dispatchMouseEvent", json!({ "type": kind, "x": x, "y": y, "button": "left", "clickCount": 1, "deltaX": 0, "deltaY": -100 }));
     }
 }

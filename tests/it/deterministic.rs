@@ -11,7 +11,7 @@ use crate::support::{
     store, text, there_is, whitewater,
 };
 
-pub fn is_possible() -> bool {
+pub(crate) fn is_possible() -> bool {
     if !cfg!(target_arch = "x86_64") {
         skip(Lacks::X86, "deterministic runs need x86-64");
         return false;

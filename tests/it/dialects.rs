@@ -7,7 +7,7 @@ use crate::support::{store, text, whitewater};
 /// Writes entries as EDN. `f argument -> result` is a whole operation of process 0, `f argument`
 /// one that returns its argument, and `process :type f value` one event. More fields may follow a
 /// value.
-pub fn edn(entries: &str) -> String {
+pub(crate) fn edn(entries: &str) -> String {
     let event = |process: &str, kind: &str, f: &str, value: &str| {
         format!("{{:process {process}, :type {kind}, :f :{f}, :value {value}}}\n")
     };
@@ -37,7 +37,7 @@ fn check(rows: &[(&str, &str, i32, &str)]) {
     }
 }
 
-pub const SKEW: &str = "0 :invoke txn [[:r 1 nil] [:append 2 1]]; 1 :invoke txn [[:r 2 nil] [:append 1 1]]; \
+pub(crate) const SKEW: &str = "0 :invoke txn [[:r 1 nil] [:append 2 1]]; 1 :invoke txn [[:r 2 nil] [:append 1 1]]; \
                     0 :ok txn [[:r 1 nil] [:append 2 1]]; 1 :ok txn [[:r 2 nil] [:append 1 1]]; \
                     txn [[:r 1 nil] [:r 2 nil]] -> [[:r 1 [1]] [:r 2 [1]]]";
 

@@ -17,7 +17,7 @@ use crate::support::{
 
 /// Returns whether fault-injecting disks are available. Reports a skip if not.
 #[track_caller]
-pub fn has_disks() -> bool {
+pub(crate) fn has_disks() -> bool {
     if !has_namespaces() {
         return false;
     }

@@ -65,13 +65,13 @@ fn a_host_that_cannot_be_used_says_why() {
 }
 
 /// Builds a `run` command for the lab's three hosts.
-pub fn on_three(lab: &Lab, store: &Path, args: &[&str]) -> Command {
+pub(crate) fn on_three(lab: &Lab, store: &Path, args: &[&str]) -> Command {
     let common = ["run", "--hosts", "h1,h2,h3", "--store", text(store)];
     lab.command(&[&common, args].concat())
 }
 
 /// A run with a cut in force on every host.
-pub fn cut_in_force(lab: &Lab, store: &Path) -> Running {
+pub(crate) fn cut_in_force(lab: &Lab, store: &Path) -> Running {
     let args = [
         "--time",
         "10m",

@@ -20,7 +20,7 @@ const PROGRAMS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/programs");
 
 /// Runs the server after this line of Python, with these further tables, and returns the verdict too.
 /// With a lab, it runs on the first host.
-pub fn run(
+pub(crate) fn run(
     lab: Option<&Lab>,
     here: &Path,
     line: &str,

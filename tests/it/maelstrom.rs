@@ -17,7 +17,7 @@ use crate::support::{
 
 /// Returns whether Python can run the examples. Reports a skip if not.
 #[track_caller]
-pub fn has_python() -> bool {
+pub(crate) fn has_python() -> bool {
     let tried = Command::new("python3")
         .args(["-c", "import json, threading"])
         .output();
@@ -28,7 +28,7 @@ pub fn has_python() -> bool {
     is_there
 }
 
-pub fn example(name: &str) -> PathBuf {
+pub(crate) fn example(name: &str) -> PathBuf {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("examples/maelstrom");
     folder.join(name)
 }
@@ -42,7 +42,7 @@ fn run(store: &Path, program: &Path, options: &str) -> Output {
 }
 
 /// Runs one example per row: program, options, exit code and expected output.
-pub fn check(rows: &[(&str, &str, i32, &[&str])]) {
+pub(crate) fn check(rows: &[(&str, &str, i32, &[&str])]) {
     if !has_python() {
         return;
     }

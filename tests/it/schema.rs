@@ -9,13 +9,13 @@ use serde_json::Value;
 
 /// Asserts that a document matches `docs/verdict.schema.json` and has no other fields.
 #[track_caller]
-pub fn assert_documented(document: &Value) {
+pub(crate) fn assert_documented(document: &Value) {
     assert_fits(document, "verdict.schema.json");
 }
 
 /// Asserts that a document matches this schema in `docs` and has no other fields.
 #[track_caller]
-pub fn assert_fits(document: &Value, schema: &str) {
+pub(crate) fn assert_fits(document: &Value, schema: &str) {
     let file = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("docs")
         .join(schema);

@@ -7,11 +7,11 @@ use std::process::{Child, Stdio};
 
 use crate::support::{command, store, text, whitewater};
 
-pub struct Server(pub Child);
+pub(crate) struct Server(pub Child);
 
 impl Server {
     /// Starts `serve`, and returns it with the address that it names.
-    pub fn start(args: &[&str]) -> (Self, String) {
+    pub(crate) fn start(args: &[&str]) -> (Self, String) {
         let mut server = Server(command(args).stderr(Stdio::piped()).spawn().unwrap());
         let mut said = BufReader::new(server.0.stderr.take().unwrap()).lines();
         let said = said.next().unwrap().unwrap();

@@ -1,9 +1,9 @@
 //! Shared test support: the real binary with a timeout, temporary stores and checks for leftovers.
 
-pub mod docker_engine;
-pub mod flawed_store;
-pub mod ssh_hosts;
-pub mod stories;
+pub(crate) mod docker_engine;
+pub(crate) mod flawed_store;
+pub(crate) mod ssh_hosts;
+pub(crate) mod stories;
 
 use std::ffi::OsStr;
 use std::fs;
@@ -22,14 +22,14 @@ use skips::{Lacks, skip};
 use tempfile::TempDir;
 
 /// The binary under test.
-pub const BINARY: &str = env!("CARGO_BIN_EXE_whitewater");
+pub(crate) const BINARY: &str = env!("CARGO_BIN_EXE_whitewater");
 
 /// The timeout of every wait. It is far above any normal duration.
-pub const LIMIT: Duration = Duration::from_secs(180);
+pub(crate) const LIMIT: Duration = Duration::from_secs(180);
 
 /// A run with one kill, one pause and one partition. They must not overlap: a dead node cannot be
 /// paused, and a fault without effect makes the verdict unknown.
-pub const ONE_OF_EACH: [&str; 10] = [
+pub(crate) const ONE_OF_EACH: [&str; 10] = [
     "--nodes",
     "3",
     "--time",
@@ -48,33 +48,33 @@ const LOOK: Duration = Duration::from_millis(10);
 static CLUSTERS: RwLock<()> = RwLock::new(());
 
 /// Held by every test with a cluster. Such tests run side by side.
-pub fn cluster_lock() -> RwLockReadGuard<'static, ()> {
+pub(crate) fn cluster_lock() -> RwLockReadGuard<'static, ()> {
     CLUSTERS.read().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Held instead by a test that needs fixed addresses, or all the processors.
-pub fn exclusive_lock() -> RwLockWriteGuard<'static, ()> {
+pub(crate) fn exclusive_lock() -> RwLockWriteGuard<'static, ()> {
     CLUSTERS.write().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// A folder to keep runs in, removed with everything when dropped.
-pub fn store() -> TempDir {
+pub(crate) fn store() -> TempDir {
     tempfile::tempdir().unwrap()
 }
 
 /// A path as an argument.
-pub fn text(path: &Path) -> &str {
+pub(crate) fn text(path: &Path) -> &str {
     path.to_str().unwrap()
 }
 
 /// Runs the binary to its end.
 #[track_caller]
-pub fn whitewater(args: &[&str]) -> Output {
+pub(crate) fn whitewater(args: &[&str]) -> Output {
     Running::start(command(args)).finish()
 }
 
 /// The binary with these arguments, not yet started.
-pub fn command(args: &[&str]) -> Command {
+pub(crate) fn command(args: &[&str]) -> Command {
     let mut command = Command::new(BINARY);
     // There, a campaign would print annotations.
     command.args(args).env_remove("GITHUB_ACTIONS");
@@ -85,13 +85,13 @@ pub fn command(args: &[&str]) -> Command {
 
 /// Executes `run` with this store and further arguments.
 #[track_caller]
-pub fn run_in(store: &Path, args: &[&str]) -> Output {
+pub(crate) fn run_in(store: &Path, args: &[&str]) -> Output {
     whitewater(&[&["run", "--store", text(store)], args].concat())
 }
 
 /// The exit status and output of a command.
 #[derive(Debug)]
-pub struct Output {
+pub(crate) struct Output {
     /// How it ended.
     pub status: ExitStatus,
     /// Its standard output.
@@ -105,7 +105,7 @@ pub struct Output {
 impl Output {
     /// Requires an exit code, that nothing panicked, and that a failed run tells a true story.
     #[track_caller]
-    pub fn expect(self, code: i32) -> Self {
+    pub(crate) fn expect(self, code: i32) -> Self {
         assert_eq!(self.status.code(), Some(code), "{self}");
         let panicked = self.stdout.contains("panicked") || self.stderr.contains("panicked");
         assert!(!panicked, "{self}");
@@ -132,7 +132,7 @@ impl Output {
 
     /// Asserts that each text appears on standard output or standard error.
     #[track_caller]
-    pub fn says(self, texts: &[&str]) -> Self {
+    pub(crate) fn says(self, texts: &[&str]) -> Self {
         // Long lines are wrapped.
         let unwrapped = self.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
         for text in texts {
@@ -146,7 +146,7 @@ impl Output {
 
     /// Parses standard output as one JSON document.
     #[track_caller]
-    pub fn json(&self) -> Value {
+    pub(crate) fn json(&self) -> Value {
         serde_json::from_str(&self.stdout)
             .unwrap_or_else(|error| panic!("not one JSON document: {error}: {self}"))
     }
@@ -169,7 +169,7 @@ impl std::fmt::Display for Output {
 }
 
 /// A running command in its own process group. Dropping it kills the command.
-pub struct Running {
+pub(crate) struct Running {
     child: Child,
     command: String,
     directory: PathBuf,
@@ -181,13 +181,13 @@ pub struct Running {
 impl Running {
     /// Starts a command.
     #[track_caller]
-    pub fn start(command: Command) -> Self {
+    pub(crate) fn start(command: Command) -> Self {
         Running::with_input(command, Stdio::null())
     }
 
     /// The same with a standard input.
     #[track_caller]
-    pub fn with_input(mut command: Command, input: Stdio) -> Self {
+    pub(crate) fn with_input(mut command: Command, input: Stdio) -> Self {
         let child = command
             .stdin(input)
             .stdout(Stdio::piped())
@@ -211,22 +211,22 @@ impl Running {
     }
 
     /// The process, which leads its group.
-    pub fn pid(&self) -> Pid {
+    pub(crate) fn pid(&self) -> Pid {
         Pid::from_raw(self.child.id().cast_signed())
     }
 
     /// Sends a signal to the process alone.
-    pub fn signal(&self, signal: Signal) {
+    pub(crate) fn signal(&self, signal: Signal) {
         signal::kill(self.pid(), signal).unwrap();
     }
 
     /// Sends a signal to the process group, as a terminal does on Ctrl-C.
-    pub fn signal_group(&self, signal: Signal) {
+    pub(crate) fn signal_group(&self, signal: Signal) {
         signal::killpg(self.pid(), signal).unwrap();
     }
 
     /// Keeps the process stopped nine tenths of the time, as a stalled machine would.
-    pub fn stall_until_said(&self, text: &str) {
+    pub(crate) fn stall_until_said(&self, text: &str) {
         eventually(text, || {
             for (signal, ms) in [(Signal::SIGSTOP, 450), (Signal::SIGCONT, 50)] {
                 self.signal(signal);
@@ -237,13 +237,13 @@ impl Running {
     }
 
     /// Whether standard error has this text so far.
-    pub fn has_said(&self, text: &str) -> bool {
+    pub(crate) fn has_said(&self, text: &str) -> bool {
         self.stderr.so_far().contains(text)
     }
 
     /// Returns its standard output, once that has this text.
     #[track_caller]
-    pub fn await_printed(&self, text: &str) -> String {
+    pub(crate) fn await_printed(&self, text: &str) -> String {
         while !self.stdout.so_far().contains(text) {
             let may_come = self.stdout.is_open_for(LOOK) && Instant::now() < self.deadline;
             assert!(
@@ -256,13 +256,13 @@ impl Running {
     }
 
     /// How often standard error has this text so far.
-    pub fn times_said(&self, text: &str) -> usize {
+    pub(crate) fn times_said(&self, text: &str) -> usize {
         self.stderr.so_far().matches(text).count()
     }
 
     /// Waits until this text appears on standard error.
     #[track_caller]
-    pub fn await_said(&mut self, text: &str) {
+    pub(crate) fn await_said(&mut self, text: &str) {
         while !self.has_said(text) {
             let ended = self.child.try_wait().unwrap();
             let in_vain = ended.is_some() || Instant::now() > self.deadline;
@@ -277,7 +277,7 @@ impl Running {
 
     /// Waits for the end.
     #[track_caller]
-    pub fn finish(mut self) -> Output {
+    pub(crate) fn finish(mut self) -> Output {
         let status = loop {
             if let Some(status) = self.child.try_wait().unwrap() {
                 break status;
@@ -354,7 +354,7 @@ impl Stream {
 
 /// Waits until something is true.
 #[track_caller]
-pub fn eventually(what: &str, mut is_true: impl FnMut() -> bool) {
+pub(crate) fn eventually(what: &str, mut is_true: impl FnMut() -> bool) {
     let start = Instant::now();
     while !is_true() {
         assert!(start.elapsed() < LIMIT, "timed out waiting for: {what}");
@@ -366,7 +366,7 @@ pub fn eventually(what: &str, mut is_true: impl FnMut() -> bool) {
 /// Returns whether the program is installed. If not, reports the skip, or fails where skips are not
 /// allowed.
 #[track_caller]
-pub fn there_is(program: &str, arg: &str) -> bool {
+pub(crate) fn there_is(program: &str, arg: &str) -> bool {
     let there = Command::new(program).arg(arg).output().is_ok();
     if !there {
         skip(Lacks::Program, format!("there is no {program}"));
@@ -376,7 +376,7 @@ pub fn there_is(program: &str, arg: &str) -> bool {
 
 /// Returns whether runs are sandboxed on this machine. Reports a skip if not.
 #[track_caller]
-pub fn has_namespaces() -> bool {
+pub(crate) fn has_namespaces() -> bool {
     // Asked of the binary: a test cannot serve as a stage of a sandbox itself. It takes a second.
     static ABILITIES: OnceLock<Value> = OnceLock::new();
     let abilities = ABILITIES.get_or_init(|| whitewater(&["doctor", "--json"]).json());
@@ -393,7 +393,7 @@ pub fn has_namespaces() -> bool {
 }
 
 /// An ordinary user with a binary and a folder of their own.
-pub struct User {
+pub(crate) struct User {
     folder: TempDir,
     /// The user to run as, or `None` for the current user.
     id: Option<u32>,
@@ -404,7 +404,7 @@ const SOME_USER: u32 = 54_321;
 
 impl User {
     /// An ordinary user: a made-up one when root runs the tests.
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
         let folder = tempfile::tempdir().unwrap();
         let is_root = fs::metadata(folder.path()).unwrap().uid() == 0;
@@ -422,17 +422,17 @@ impl User {
     }
 
     /// Where the user may write.
-    pub fn folder(&self) -> &Path {
+    pub(crate) fn folder(&self) -> &Path {
         self.folder.path()
     }
 
     /// The binary with these arguments, as this user, in their folder.
-    pub fn command(&self, args: &[&str]) -> Command {
+    pub(crate) fn command(&self, args: &[&str]) -> Command {
         self.command_under(&[], args)
     }
 
     /// The same, after the words of a command that runs it.
-    pub fn command_under(&self, wrapper: &[&str], args: &[&str]) -> Command {
+    pub(crate) fn command_under(&self, wrapper: &[&str], args: &[&str]) -> Command {
         let copy = self.folder().join("whitewater");
         let binary = if self.id.is_some() {
             copy.as_os_str()
@@ -451,7 +451,7 @@ impl User {
 }
 
 /// The run folders of a store, in order.
-pub fn runs(store: &Path) -> Vec<PathBuf> {
+pub(crate) fn runs(store: &Path) -> Vec<PathBuf> {
     let Ok(entries) = fs::read_dir(store) else {
         return Vec::new();
     };
@@ -465,14 +465,14 @@ pub fn runs(store: &Path) -> Vec<PathBuf> {
 
 /// The one run folder of a store.
 #[track_caller]
-pub fn only_run(store: &Path) -> PathBuf {
+pub(crate) fn only_run(store: &Path) -> PathBuf {
     let runs = runs(store);
     assert_eq!(runs.len(), 1, "{runs:?}");
     runs[0].clone()
 }
 
 /// Every process whose command line has this path in it, as `pid command line`.
-pub fn processes_with(path: &Path) -> Vec<(i32, String)> {
+pub(crate) fn processes_with(path: &Path) -> Vec<(i32, String)> {
     let pids = fs::read_dir("/proc").unwrap();
     pids.filter_map(|entry| {
         let pid: i32 = entry.ok()?.file_name().to_str()?.parse().ok()?;
@@ -485,14 +485,14 @@ pub fn processes_with(path: &Path) -> Vec<(i32, String)> {
 
 /// Requires that no process of the runs in this store lives on.
 #[track_caller]
-pub fn assert_nothing_left(store: &Path) {
+pub(crate) fn assert_nothing_left(store: &Path) {
     eventually("no process of the run is left", || {
         processes_with(store).is_empty()
     });
 }
 
 /// The network interfaces that this process sees, in order.
-pub fn interfaces() -> Vec<String> {
+pub(crate) fn interfaces() -> Vec<String> {
     let table = fs::read_to_string("/proc/self/net/dev").unwrap();
     let names = table.lines().filter_map(|line| line.split_once(':'));
     let mut names: Vec<String> = names.map(|(name, _)| name.trim().to_owned()).collect();
@@ -501,14 +501,14 @@ pub fn interfaces() -> Vec<String> {
 }
 
 /// The mounts that this process sees.
-pub fn mounts() -> Vec<String> {
+pub(crate) fn mounts() -> Vec<String> {
     let table = fs::read_to_string("/proc/self/mounts").unwrap();
     table.lines().map(str::to_owned).collect()
 }
 
 /// A JSON file.
 #[track_caller]
-pub fn read_json(file: &Path) -> Value {
+pub(crate) fn read_json(file: &Path) -> Value {
     let text = fs::read_to_string(file).unwrap_or_else(|error| panic!("{file:?}: {error}"));
     serde_json::from_str(&text).unwrap_or_else(|error| panic!("{file:?}: {error}"))
 }

@@ -13,7 +13,7 @@ use crate::support::{
 };
 
 /// Returns a path in the examples folder.
-pub fn example(name: &str) -> PathBuf {
+pub(crate) fn example(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("examples")
         .join(name)

@@ -6,11 +6,11 @@ use crate::support::{Client, Cluster};
 
 impl Cluster {
     /// Sends a request to the current leader and retries until it succeeds.
-    pub fn request(&self, method: &str, path: &str, body: Option<Value>) -> Value {
+    pub(crate) fn request(&self, method: &str, path: &str, body: Option<Value>) -> Value {
         self.request_in_session(method, path, body, &[])
     }
 
-    pub fn request_in_session(
+    pub(crate) fn request_in_session(
         &self,
         method: &str,
         path: &str,
@@ -24,7 +24,7 @@ impl Cluster {
         })
     }
 
-    pub fn put(&self, key: &str, value: &str) {
+    pub(crate) fn put(&self, key: &str, value: &str) {
         self.request(
             "PUT",
             &format!("/kv/{key}"),
@@ -32,7 +32,7 @@ impl Cluster {
         );
     }
 
-    pub fn get(&self, key: &str) -> Value {
+    pub(crate) fn get(&self, key: &str) -> Value {
         self.request("GET", &format!("/kv/{key}"), None)["value"].clone()
     }
 }

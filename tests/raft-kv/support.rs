@@ -18,7 +18,7 @@ const POLL: Duration = Duration::from_millis(10);
 /// Each cluster of one test process gets its own addresses in 127.0.0.0/8.
 static CLUSTERS: AtomicU8 = AtomicU8::new(1);
 
-pub struct Cluster {
+pub(crate) struct Cluster {
     pub nodes: Vec<String>,
     net: [u8; 2],
     client_port: u16,
@@ -30,7 +30,7 @@ pub struct Cluster {
 
 impl Cluster {
     /// Starts nodes n1, n2, … with these further options.
-    pub fn start(count: usize, options: &[&str]) -> Cluster {
+    pub(crate) fn start(count: usize, options: &[&str]) -> Cluster {
         let mut cluster = Cluster::new(count, options);
         for node in cluster.nodes.clone() {
             cluster.start_node(&node, &[]);
@@ -59,20 +59,20 @@ impl Cluster {
         }
     }
 
-    pub fn ip(&self, node: &str) -> IpAddr {
+    pub(crate) fn ip(&self, node: &str) -> IpAddr {
         let number: u8 = node[1..].parse().unwrap();
         IpAddr::V4(Ipv4Addr::new(127, self.net[0], self.net[1], number))
     }
 
-    pub fn address(&self, node: &str) -> SocketAddr {
+    pub(crate) fn address(&self, node: &str) -> SocketAddr {
         SocketAddr::new(self.ip(node), self.client_port)
     }
 
-    pub fn data(&self, node: &str) -> PathBuf {
+    pub(crate) fn data(&self, node: &str) -> PathBuf {
         self.folder.path().join(node)
     }
 
-    pub fn start_node(&mut self, node: &str, more: &[&str]) {
+    pub(crate) fn start_node(&mut self, node: &str, more: &[&str]) {
         let mut known = self.nodes.clone();
         if !known.iter().any(|name| name == node) {
             known.push(node.to_owned());
@@ -103,18 +103,18 @@ impl Cluster {
     }
 
     /// Kills the node with SIGKILL.
-    pub fn kill(&mut self, node: &str) {
+    pub(crate) fn kill(&mut self, node: &str) {
         if let Some(mut child) = self.running.remove(node) {
             child.kill().unwrap();
             child.wait().unwrap();
         }
     }
 
-    pub fn log(&self, node: &str) -> String {
+    pub(crate) fn log(&self, node: &str) -> String {
         std::fs::read_to_string(self.folder.path().join(format!("{node}.log"))).unwrap()
     }
 
-    pub fn status(&self, node: &str) -> Option<Value> {
+    pub(crate) fn status(&self, node: &str) -> Option<Value> {
         let mut client = Client::connect(self.address(node)).ok()?;
         client
             .send("GET", "/status", None, &[])
@@ -123,7 +123,7 @@ impl Cluster {
     }
 
     /// Waits for a leader that serves reads, and returns its name.
-    pub fn leader(&self) -> String {
+    pub(crate) fn leader(&self) -> String {
         self.eventually("a leader", || {
             let running = self.running.keys();
             let leads = |node: &&String| {
@@ -136,7 +136,7 @@ impl Cluster {
     }
 
     /// Waits until a condition holds.
-    pub fn eventually<T>(&self, what: &str, mut holds: impl FnMut() -> Option<T>) -> T {
+    pub(crate) fn eventually<T>(&self, what: &str, mut holds: impl FnMut() -> Option<T>) -> T {
         let started = Instant::now();
         loop {
             if let Some(found) = holds() {
@@ -169,7 +169,7 @@ impl Drop for Cluster {
 
 /// An HTTP response.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Answer {
+pub(crate) struct Answer {
     pub status: u16,
     pub location: Option<String>,
     /// The headers `change-index` and `applied-index`.
@@ -178,12 +178,12 @@ pub struct Answer {
 }
 
 /// One connection.
-pub struct Client {
+pub(crate) struct Client {
     stream: BufReader<TcpStream>,
 }
 
 impl Client {
-    pub fn connect(address: SocketAddr) -> io::Result<Client> {
+    pub(crate) fn connect(address: SocketAddr) -> io::Result<Client> {
         let stream = TcpStream::connect_timeout(&address, Duration::from_secs(1))?;
         stream.set_nodelay(true)?;
         stream.set_read_timeout(Some(TIMEOUT))?;
@@ -192,7 +192,7 @@ impl Client {
         })
     }
 
-    pub fn send(
+    pub(crate) fn send(
         &mut self,
         method: &str,
         path: &str,
@@ -203,7 +203,7 @@ impl Client {
         self.send_raw(method, path, body.as_bytes(), headers)
     }
 
-    pub fn send_raw(
+    pub(crate) fn send_raw(
         &mut self,
         method: &str,
         path: &str,

@@ -20,16 +20,16 @@
 //!    system must give the position of exactly this write, or of the write whose value was read.
 //! 8. **A pinned client contacts only its node.** A redirect is then a `Fail`.
 
-pub mod etcd;
+pub(crate) mod etcd;
 pub mod generic;
 pub mod http;
-pub mod mysql;
+pub(crate) mod mysql;
 pub mod none;
-pub mod postgres;
+pub(crate) mod postgres;
 pub mod program;
 pub mod raft_kv;
-pub mod redis;
-pub mod zookeeper;
+pub(crate) mod redis;
+pub(crate) mod zookeeper;
 
 // A new client comes last, so that its name is not reserved.
 registry::built_in![
@@ -52,7 +52,7 @@ mod complaints;
 mod effect;
 mod login;
 pub mod options;
-pub mod over_kv;
+pub(crate) mod over_kv;
 pub mod padded;
 mod position;
 mod process_group;

@@ -8,7 +8,6 @@ use Tool::{Jepsen, Maelstrom};
 
 /// A workload of another tool.
 #[derive(Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Row {
     /// Whose it is.
     pub tool: Tool,
@@ -34,7 +33,6 @@ pub struct Row {
 
 /// The tool that a workload belongs to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Tool {
     /// Maelstrom.
     Maelstrom,
@@ -44,7 +42,6 @@ pub enum Tool {
 
 /// The values of a workload's operations.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Shape {
     /// Anything but transactions.
     Plain,
@@ -58,7 +55,6 @@ pub enum Shape {
 
 /// How a workload differs from one that starts empty and whose operations say all.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Habit {
     /// The nodes are left to converge, and then each client reads once more.
     FinalReads,

@@ -108,7 +108,7 @@ impl KeyRing {
 }
 
 /// The maximum number of slots in a ring.
-pub const SLOTS_MAX: u64 = 100_000;
+pub(crate) const SLOTS_MAX: u64 = 100_000;
 
 /// Returns a number above 0 that only this key of a ring has, for systems whose keys are integers.
 pub(crate) fn number_of(key: &Value) -> Option<i64> {

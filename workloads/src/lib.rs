@@ -29,9 +29,7 @@ pub use operation::{Completion, Invocation, Outcome};
 pub use workload::{Context, Generator};
 #[doc(hidden, no_inline)]
 pub use {
-    keys::SLOTS_MAX,
-    kinds::bank::{ACCOUNTS, INITIAL_BALANCE},
-    options::{KeyChoice, Mix, Options, TransactionOptions, UnknownValues, Values},
+    options::{KeyChoice, Mix, Options, TransactionOptions, Values},
     pattern::Pattern,
     signature::Signature,
     workload::Workload,

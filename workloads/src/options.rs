@@ -93,7 +93,7 @@ pub struct TransactionOptions {
 }
 
 /// The upper limit for `steps_max`.
-pub const STEPS_MAX: u64 = 100;
+const STEPS_MAX: u64 = 100;
 
 impl Default for TransactionOptions {
     fn default() -> Self {

@@ -2,11 +2,11 @@
 
 use histories::Value;
 
-pub const ACCOUNTS: i64 = 5;
+pub(crate) const ACCOUNTS: i64 = 5;
 
 /// A kind of object and its workload.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Object {
+pub(crate) enum Object {
     /// A register with unique values.
     Register,
     /// A compare-and-set register with this many values.
@@ -60,7 +60,7 @@ use Object::*;
 
 impl Object {
     /// All objects.
-    pub const ALL: [Object; 24] = [
+    pub(crate) const ALL: [Object; 24] = [
         Register,
         CasRegister(5),
         MultiRegister,
@@ -92,7 +92,7 @@ impl Object {
     ];
 
     /// Returns the name of the model that checks this object.
-    pub fn model(self) -> &'static str {
+    pub(crate) fn model(self) -> &'static str {
         match self {
             Register => "register",
             CasRegister(_) => "cas-register",
@@ -113,7 +113,7 @@ impl Object {
     }
 
     /// Returns a name that distinguishes objects with the same model.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             MultiRegisterFew => "multi-register-few",
             KvMixed {
@@ -133,12 +133,12 @@ impl Object {
     }
 
     /// Returns whether the object is a lock.
-    pub fn is_lock(self) -> bool {
+    pub(crate) fn is_lock(self) -> bool {
         matches!(self, Mutex | ReentrantMutex | FencedLock)
     }
 
     /// Returns the initial value, if the model needs one.
-    pub fn initial(self) -> Option<Value> {
+    pub(crate) fn initial(self) -> Option<Value> {
         let account = |account| (Value::Int(account), Value::Int(1_000));
         (self == Bank).then(|| Value::Map((0..ACCOUNTS).map(account).collect()))
     }

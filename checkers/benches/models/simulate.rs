@@ -16,7 +16,7 @@ const NO_CLIENT: usize = usize::MAX;
 
 /// The parameters of a generated history.
 #[derive(Debug, Clone, Copy)]
-pub struct Load {
+pub(crate) struct Load {
     /// The object to simulate.
     pub object: Object,
     /// The number of operations.
@@ -55,7 +55,7 @@ struct Simulation<'a> {
 
 /// Generates the history, optionally with a log position in each response. Returns `None` if the
 /// history is too short to contain the wrong result.
-pub fn simulate(load: &Load, with_positions: bool) -> Option<History> {
+pub(crate) fn simulate(load: &Load, with_positions: bool) -> Option<History> {
     let (operations, log) = operations(load)?;
     let history = History::from_operations(&operations);
     if !with_positions {

@@ -15,14 +15,14 @@ const REGISTERS: i64 = 4;
 const LIST_MAX: i64 = 100;
 
 /// A client's request.
-pub struct Request {
+pub(crate) struct Request {
     pub f: &'static str,
     pub key: Option<Value>,
     pub input: Value,
 }
 
 /// The object's response to a request.
-pub enum Answer {
+pub(crate) enum Answer {
     /// Done, with this result.
     Done(Value),
     /// The request must wait.
@@ -30,7 +30,7 @@ pub enum Answer {
 }
 
 /// The current state of an object.
-pub struct State {
+pub(crate) struct State {
     object: Object,
     clients: usize,
     /// The values of a queue or stack.
@@ -50,7 +50,7 @@ pub struct State {
 }
 
 impl State {
-    pub fn new(object: Object, clients: usize) -> Self {
+    pub(crate) fn new(object: Object, clients: usize) -> Self {
         let accounts = (0..ACCOUNTS).map(|account| (account, 1_000));
         State {
             object,
@@ -77,7 +77,7 @@ impl State {
     }
 
     /// Draws a client's next request. `corrupt` forces a corruptible request if those are rare.
-    pub fn draw(&mut self, client: usize, chance: &mut Stream, corrupt: bool) -> Request {
+    pub(crate) fn draw(&mut self, client: usize, chance: &mut Stream, corrupt: bool) -> Request {
         let plain = |f, input| Request {
             f,
             key: None,
@@ -229,7 +229,12 @@ impl State {
 
     /// Applies the request. If `corrupt` is set, gives an impossible result where it can. The
     /// returned flag says whether it did.
-    pub fn apply(&mut self, client: usize, request: &mut Request, corrupt: bool) -> (Answer, bool) {
+    pub(crate) fn apply(
+        &mut self,
+        client: usize,
+        request: &mut Request,
+        corrupt: bool,
+    ) -> (Answer, bool) {
         let is_seen = client < self.clients && matches!(request.f, "read" | "get");
         let (answer, corrupted) = match self.object {
             Mutex | ReentrantMutex | FencedLock => {

@@ -38,7 +38,7 @@ pub(crate) enum Start {
 
 impl Start {
     /// Says what to pass instead, if the analysis would have to ignore the initial value.
-    pub fn hint_against(self, initial: &Value) -> Option<&'static str> {
+    pub(crate) fn hint_against(self, initial: &Value) -> Option<&'static str> {
         match (self, initial) {
             (Start::Any, _) | (_, Value::Nil) | (Start::Number, Value::Int(_)) => None,
             (Start::Number, _) => Some("give --initial a whole number, or omit it"),

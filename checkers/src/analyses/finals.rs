@@ -17,7 +17,7 @@ pub(super) enum Finals {
 }
 
 impl Finals {
-    pub fn of(operations: &Operations<'_>, context: &AnalysisContext<'_>) -> Self {
+    pub(crate) fn of(operations: &Operations<'_>, context: &AnalysisContext<'_>) -> Self {
         let marked: FxHashSet<u64> = operations.finals().collect();
         match context.settled_index {
             _ if !marked.is_empty() => Finals::Marked(marked),
@@ -27,7 +27,7 @@ impl Finals {
     }
 
     /// Returns whether a read is final. The last acknowledged update completed at `updated_by`.
-    pub fn contains(&self, read: &Op, updated_by: Option<u64>) -> bool {
+    pub(crate) fn contains(&self, read: &Op, updated_by: Option<u64>) -> bool {
         match self {
             Finals::Marked(marked) => marked.contains(&read.began()),
             Finals::Settled(index) => *index <= read.began(),
@@ -36,7 +36,7 @@ impl Finals {
     }
 
     /// Says what a history without an acknowledged final read lacks.
-    pub fn why_none(&self) -> &'static str {
+    pub(crate) fn why_none(&self) -> &'static str {
         match self {
             Finals::Marked(_) => "no read that is marked as final was answered",
             Finals::Settled(_) | Finals::AfterUpdates => {

@@ -19,36 +19,36 @@ pub(super) fn ops(operations: &Operations<'_>) -> Vec<Op> {
 }
 
 impl Op {
-    pub fn is(&self, f: &str) -> bool {
+    pub(crate) fn is(&self, f: &str) -> bool {
         &*self.f == f
     }
 
-    pub fn is_ok(&self) -> bool {
+    pub(crate) fn is_ok(&self) -> bool {
         self.outcome == Outcome::Ok
     }
 
-    pub fn may_have_happened(&self) -> bool {
+    pub(crate) fn may_have_happened(&self) -> bool {
         self.outcome != Outcome::Fail
     }
 
     /// Returns whether the system answered that it did nothing.
-    pub fn is_refused(&self) -> bool {
+    pub(crate) fn is_refused(&self) -> bool {
         self.output == Value::Bool(false)
     }
 
     /// Returns the event index of the invocation.
-    pub fn began(&self) -> u64 {
+    pub(crate) fn began(&self) -> u64 {
         self.invoked.index
     }
 
     /// Returns the event index by which the operation had certainly taken effect, if there is one.
-    pub fn done(&self) -> Option<u64> {
+    pub(crate) fn done(&self) -> Option<u64> {
         let ended = self.ended?.index;
         (self.is_ok() && ended >= self.began()).then_some(ended)
     }
 
     /// Returns whether this operation was acknowledged before `other` was invoked.
-    pub fn precedes(&self, other: &Op) -> bool {
+    pub(crate) fn precedes(&self, other: &Op) -> bool {
         self.done().is_some_and(|done| done < other.began())
     }
 }
@@ -132,7 +132,7 @@ pub(super) struct Highest<'a, T> {
 }
 
 impl<'a, T: Copy> Highest<'a, T> {
-    pub fn of<R: Ord>(items: &[(&'a Op, T)], rank: impl Fn(T) -> R) -> Self {
+    pub(crate) fn of<R: Ord>(items: &[(&'a Op, T)], rank: impl Fn(T) -> R) -> Self {
         let mut records = items.to_vec();
         records.retain(|(op, _)| op.done().is_some());
         records.sort_by_key(|(op, _)| op.done());
@@ -140,7 +140,7 @@ impl<'a, T: Copy> Highest<'a, T> {
         Highest { records }
     }
 
-    pub fn before(&self, op: &Op) -> Option<(&'a Op, T)> {
+    pub(crate) fn before(&self, op: &Op) -> Option<(&'a Op, T)> {
         let count = self.records.partition_point(|(one, _)| one.precedes(op));
         self.records[..count].last().copied()
     }

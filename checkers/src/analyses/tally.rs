@@ -27,12 +27,12 @@ pub(crate) struct Tally {
 
 impl Tally {
     /// Creates the tally of an analysis, with these counters set to zero.
-    pub fn of(analysis: &Descriptor, counts: &[&'static str]) -> Self {
+    pub(crate) fn of(analysis: &Descriptor, counts: &[&'static str]) -> Self {
         Tally::new(analysis.name, analysis.patterns, counts)
     }
 
     /// Creates the tally of a check that is no analysis.
-    pub fn new(name: &'static str, patterns: Patterns, counts: &[&'static str]) -> Self {
+    pub(crate) fn new(name: &'static str, patterns: Patterns, counts: &[&'static str]) -> Self {
         Tally {
             name,
             patterns,
@@ -41,21 +41,21 @@ impl Tally {
         }
     }
 
-    pub fn add(&mut self, name: &'static str, by: usize) {
+    pub(crate) fn add(&mut self, name: &'static str, by: usize) {
         *self.counts.entry(name).or_default() += by as u64;
     }
 
-    pub fn count(&self, name: &str) -> u64 {
+    pub(crate) fn count(&self, name: &str) -> u64 {
         self.counts.get(name).copied().unwrap_or(0)
     }
 
     /// Records a latency sample.
-    pub fn time(&mut self, name: &'static str, time_ns: u64) {
+    pub(crate) fn time(&mut self, name: &'static str, time_ns: u64) {
         self.times_ns.entry(name).or_default().push(time_ns);
     }
 
     /// Records an anomaly that makes the verdict `invalid`.
-    pub fn violation(
+    pub(crate) fn violation(
         &mut self,
         kind: &'static str,
         key: &Value,
@@ -66,7 +66,7 @@ impl Tally {
     }
 
     /// Records an anomaly that does not affect the verdict.
-    pub fn harmless(
+    pub(crate) fn harmless(
         &mut self,
         kind: &'static str,
         key: &Value,
@@ -77,7 +77,7 @@ impl Tally {
     }
 
     /// Records a violation or a harmless anomaly. All anomalies of one kind must be the same in this.
-    pub fn anomaly(
+    pub(crate) fn anomaly(
         &mut self,
         kind: &'static str,
         is_violation: bool,
@@ -92,7 +92,7 @@ impl Tally {
     }
 
     /// Records a cycle of transactions. The caller has seen that it is among the first of its kind.
-    pub fn cycle(
+    pub(crate) fn cycle(
         &mut self,
         kind: &'static str,
         is_violation: bool,
@@ -137,17 +137,17 @@ impl Tally {
     }
 
     /// Puts the anomalies of one kind before the others so far.
-    pub fn lead_with(&mut self, kind: &str) {
+    pub(crate) fn lead_with(&mut self, kind: &str) {
         sort_few(&mut self.anomalies, |anomaly| anomaly.kind != kind);
     }
 
     /// Records why something could not be checked.
-    pub fn unknown(&mut self, reason: impl Into<String>) {
+    pub(crate) fn unknown(&mut self, reason: impl Into<String>) {
         self.unknown.push(reason.into());
     }
 
     /// Prevents a `valid` verdict if this count is zero.
-    pub fn require(&mut self, name: &str, otherwise: &str) {
+    pub(crate) fn require(&mut self, name: &str, otherwise: &str) {
         if self.count(name) == 0 {
             self.unknown(otherwise);
         }
@@ -155,7 +155,7 @@ impl Tally {
 
     /// Returns the result, which is not `valid` if any operation was skipped as unrecognized or
     /// malformed.
-    pub fn finish_about(mut self, subject: &str) -> Check {
+    pub(crate) fn finish_about(mut self, subject: &str) -> Check {
         match self.count("strange") {
             0 => {}
             1 => self.unknown(format!(
@@ -169,7 +169,7 @@ impl Tally {
     }
 
     /// Returns the result. `invalid` takes precedence over `unknown`.
-    pub fn finish(mut self) -> Check {
+    pub(crate) fn finish(mut self) -> Check {
         // Violations first.
         sort_few(&mut self.anomalies, |anomaly| !anomaly.is_violation);
         let times = self.times_ns.into_iter();

@@ -51,7 +51,7 @@ use demands::Ruling;
 use graph::Graph;
 use initial::Initial;
 use lists::Lists;
-pub use models::{Consistency, UnknownConsistency};
+pub use models::Consistency;
 use objects::Objects;
 use registers::Registers;
 use report::Report;

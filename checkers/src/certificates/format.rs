@@ -21,16 +21,16 @@ pub struct Header {
     /// [`VERSION`].
     pub version: u32,
     /// The model's name.
-    pub model: String,
+    pub(crate) model: String,
     /// The initial value in display form, or `None` for the model's default.
-    pub initial: Option<String>,
+    pub(crate) initial: Option<String>,
     /// The meaning of a nil read: `observe` or `any`.
-    pub nil_reads: String,
+    pub(crate) nil_reads: String,
     /// How many operations the history has, failed ones included.
-    pub operations: u64,
+    pub(crate) operations: u64,
     /// A checksum of all operation fields that affect the verdict. It identifies the history. It
     /// does not resist forgery and need not, because the orders are checked against the operations.
-    pub checksum: String,
+    pub(crate) checksum: String,
 }
 
 /// An order of the operations of one part.
@@ -38,7 +38,7 @@ pub struct Header {
 #[serde(deny_unknown_fields)]
 pub struct PartOrder {
     /// The part (key) in display form, or `None` if the history is not partitioned.
-    pub part: Option<String>,
+    pub(crate) part: Option<String>,
     /// The operations in order, by the indexes of their invocations.
     pub order: Vec<u64>,
 }

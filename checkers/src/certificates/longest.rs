@@ -14,7 +14,6 @@ const STEPS_MAX: usize = 1_000;
 
 /// An order that explains every operation that ended before `stuck` did. No order gets further.
 #[derive(Debug, Clone, PartialEq)]
-#[non_exhaustive]
 pub struct LongestOrder {
     /// How many steps come before `steps`.
     pub earlier: usize,
@@ -28,7 +27,6 @@ pub struct LongestOrder {
 
 /// An operation in an order.
 #[derive(Debug, Clone, PartialEq)]
-#[non_exhaustive]
 pub struct Placed {
     /// The operation as recorded.
     pub operation: Operation,
@@ -38,7 +36,6 @@ pub struct Placed {
 
 /// A stretch of an order.
 #[derive(Debug, Clone, PartialEq)]
-#[non_exhaustive]
 pub struct Allowed {
     /// The step that began it, or `None` for the initial state.
     pub after: Option<Operation>,

@@ -51,7 +51,7 @@ impl From<ModelError> for CertifyError {
 ///
 /// Fails if the model cannot interpret an operation, a limit is reached, or the history is not
 /// linearizable.
-pub fn certify_of<M: Model>(
+pub(crate) fn certify_of<M: Model>(
     model: &M,
     operations: &Operations<'_>,
     limits: &Limits,

@@ -10,7 +10,7 @@ pub use crate::model::Interval;
 use crate::model::Model;
 
 /// The maximum number of operations that the oracle accepts.
-pub const OPERATIONS_MAX: usize = 64;
+pub(crate) const OPERATIONS_MAX: usize = 64;
 
 /// Returns whether some sequential order of the operations is legal for the model and preserves the
 /// order of non-overlapping operations.

@@ -28,7 +28,7 @@ pub(super) struct Blame {
 }
 
 impl Blame {
-    pub fn of(suspects: impl Into<Vec<usize>>, (pattern, why): NamedAnomaly) -> Self {
+    pub(crate) fn of(suspects: impl Into<Vec<usize>>, (pattern, why): NamedAnomaly) -> Self {
         Blame {
             pattern: Some(pattern),
             suspects: suspects.into(),

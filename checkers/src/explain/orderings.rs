@@ -27,7 +27,7 @@ pub(super) struct Orderings(DiGraph<u32, Force>);
 
 impl Orderings {
     /// Orders these calls of the core by real time.
-    pub fn in_real_time<M: Model>(core: &Problem<'_, M>, calls: &[usize]) -> Self {
+    pub(crate) fn in_real_time<M: Model>(core: &Problem<'_, M>, calls: &[usize]) -> Self {
         let mut graph = DiGraph::new();
         for call in &core.calls {
             graph.add_node(call.source);
@@ -51,7 +51,12 @@ impl Orderings {
     }
 
     /// Adds the cycle of `call`, if it is late in `history`, which must not be linearizable.
-    pub fn add_cycle<M: Model>(&mut self, call: usize, history: &Problem<'_, M>, budget: &Budget) {
+    pub(crate) fn add_cycle<M: Model>(
+        &mut self,
+        call: usize,
+        history: &Problem<'_, M>,
+        budget: &Budget,
+    ) {
         let (graph, late) = (&mut self.0, NodeIndex::new(call));
         let Some(missed) = missed_by(history, graph[late], budget) else {
             return;
@@ -63,7 +68,7 @@ impl Orderings {
     }
 
     /// Returns whether `first` ended before `second` began.
-    pub fn is_before(&self, first: usize, second: usize) -> bool {
+    pub(crate) fn is_before(&self, first: usize, second: usize) -> bool {
         let edge = self
             .0
             .find_edge(NodeIndex::new(first), NodeIndex::new(second));
@@ -71,7 +76,7 @@ impl Orderings {
     }
 
     /// If `call` is late, returns the number of the operation that it must both follow and precede.
-    pub fn missed(&self, call: usize) -> Option<u32> {
+    pub(crate) fn missed(&self, call: usize) -> Option<u32> {
         let mut edges = self.0.edges(NodeIndex::new(call));
         let edge = edges.find(|edge| *edge.weight() == Force::Results)?;
         Some(self.0[edge.target()])

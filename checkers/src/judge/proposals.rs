@@ -18,7 +18,7 @@ pub(super) struct Proposals<'p, Op> {
 }
 
 impl<'p, Op: Clone + Eq + Hash> Proposals<'p, Op> {
-    pub fn of<M: Model<Op = Op>>(model: &M, subjects: &'p [Subject<Op>]) -> Self {
+    pub(crate) fn of<M: Model<Op = Op>>(model: &M, subjects: &'p [Subject<Op>]) -> Self {
         let (mut explained, mut suspect) = (FxHashSet::default(), None);
         let histories = Vec::from_iter(subjects.iter().map_while(|subject| match subject {
             Subject::Part(part) if model.is_external() => Some(part.intervals()),

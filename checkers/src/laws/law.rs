@@ -58,7 +58,7 @@ pub enum Law {
 
 impl Law {
     /// All laws, in the order in which they are tested.
-    pub const ALL: [Law; 19] = [
+    pub(crate) const ALL: [Law; 19] = [
         Law::Samples,
         Law::NoPanic,
         Law::Deterministic,
@@ -81,7 +81,7 @@ impl Law {
     ];
 
     /// Returns the name of the law.
-    pub fn as_str(self) -> &'static str {
+    fn as_str(self) -> &'static str {
         match self {
             Law::Samples => "samples",
             Law::NoPanic => "no panic",

@@ -37,7 +37,7 @@ pub(super) struct Findings {
 }
 
 impl Findings {
-    pub fn give_up(&mut self, part: Option<Value>, limit: LiveLimit) {
+    pub(crate) fn give_up(&mut self, part: Option<Value>, limit: LiveLimit) {
         self.undecided_parts += 1;
         if self.undecided.len() < UNDECIDED_NAMED_MAX {
             let at = self.checked_through.unwrap_or_default();

@@ -47,7 +47,7 @@ struct Part {
 }
 
 impl Parts {
-    pub fn new(limits: LiveLimits) -> Self {
+    pub(crate) fn new(limits: LiveLimits) -> Self {
         Parts {
             limits,
             ..Parts::default()
@@ -55,7 +55,11 @@ impl Parts {
     }
 
     /// Marks an operation's part for rechecking, after the operation was invoked or failed.
-    pub fn touch(&mut self, model: &Erased, operation: &Operation) -> Result<(), ModelError> {
+    pub(crate) fn touch(
+        &mut self,
+        model: &Erased,
+        operation: &Operation,
+    ) -> Result<(), ModelError> {
         if let Some(key) = self.key(model, operation)? {
             self.part(key);
         }
@@ -63,7 +67,7 @@ impl Parts {
     }
 
     /// Adds a completed operation that did not fail.
-    pub fn add(&mut self, model: &Erased, operation: Operation) -> Result<(), ModelError> {
+    pub(crate) fn add(&mut self, model: &Erased, operation: Operation) -> Result<(), ModelError> {
         self.ended += 1;
         if let Some(key) = self.key(model, &operation)? {
             let bytes = size_of::<Operation>() + heap(&operation.input) + heap(&operation.output);
@@ -80,11 +84,11 @@ impl Parts {
 
     /// Returns whether a check is due. The spacing keeps the total cost within a small multiple of
     /// the last check.
-    pub fn is_due(&self, operations_min: usize) -> bool {
+    pub(crate) fn is_due(&self, operations_min: usize) -> bool {
         self.ended >= operations_min.max(self.to_judge / 2)
     }
 
-    pub fn bytes(&self) -> usize {
+    pub(crate) fn bytes(&self) -> usize {
         self.bytes
             + self.parts.capacity() * size_of::<(Option<Value>, Part)>()
             + self.evicted.capacity() * size_of::<(u64, bool)>()
@@ -92,7 +96,7 @@ impl Parts {
 
     /// Checks the changed parts up to the event `through`. Operations that completed later, and
     /// those in `under_way`, are treated as open.
-    pub fn judge<'o>(
+    pub(crate) fn judge<'o>(
         &mut self,
         model: &Erased,
         under_way: impl Iterator<Item = &'o Operation>,
@@ -190,7 +194,7 @@ impl Parts {
 
     /// Evicts the least recently used parts if the part or memory limit is exceeded. If memory use
     /// is still too high, gives up on the largest parts.
-    pub fn evict(&mut self) {
+    pub(crate) fn evict(&mut self) {
         if self.parts.len() <= self.limits.resting_parts_max
             && self.bytes as u64 <= self.limits.memory_bytes
         {

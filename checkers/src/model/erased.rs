@@ -21,7 +21,7 @@ use crate::model::{
 pub(crate) struct Erased(Arc<dyn Model<State = State, Op = Op>>);
 
 impl Erased {
-    pub fn new<M: Model + 'static>(model: M) -> Self {
+    pub(crate) fn new<M: Model + 'static>(model: M) -> Self {
         Erased(Arc::new(Typed(model)))
     }
 }
@@ -98,7 +98,7 @@ impl<P: Deref<Target: DynValue>> Dynamic<P> {
 }
 
 impl Op {
-    pub fn new(op: impl DynValue + Sync) -> Self {
+    pub(crate) fn new(op: impl DynValue + Sync) -> Self {
         Dynamic(Arc::new(op))
     }
 }

@@ -7,9 +7,9 @@ use rustc_hash::FxHashSet;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Touches {
     /// The values that the operation requires.
-    pub finds: Vec<(Value, Value)>,
+    pub(crate) finds: Vec<(Value, Value)>,
     /// The values that it writes.
-    pub leaves: Vec<(Value, Value)>,
+    pub(crate) leaves: Vec<(Value, Value)>,
 }
 
 /// The effect of an operation on a container, as returned by the hint `Model::moves`.
@@ -110,7 +110,6 @@ pub enum Monitored {
 
 /// What an external model's own search has made of a part.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Proposal {
     /// A linearization, as indexes of the part's calls.
     Order(Vec<usize>),

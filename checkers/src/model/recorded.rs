@@ -33,24 +33,24 @@ impl Deref for Recorded<'_> {
 }
 
 impl<'a> Recorded<'a> {
-    pub fn new(model: &'static str, operation: &'a Operation) -> Self {
+    pub(crate) fn new(model: &'static str, operation: &'a Operation) -> Self {
         Recorded { model, operation }
     }
 
     /// Returns the result, or `None` if it is unknown.
-    pub fn result(self) -> Option<&'a Value> {
+    pub(crate) fn result(self) -> Option<&'a Value> {
         is_known(&self).then_some(&self.operation.output)
     }
 
     /// Parses a read without an argument. Returns what it found, or `None` if that is unknown.
-    pub fn read(self, nil_reads: NilReads) -> Result<Option<&'a Value>, ModelError> {
+    pub(crate) fn read(self, nil_reads: NilReads) -> Result<Option<&'a Value>, ModelError> {
         require_no_argument(self.model, &self)?;
         let is_informative = |found: &&Value| !found.is_nil() || nil_reads == NilReads::Observe;
         Ok(self.result().filter(is_informative))
     }
 
     /// Parses an update whose result is a plain acknowledgement. Returns its argument.
-    pub fn update(self) -> Result<&'a Value, ModelError> {
+    pub(crate) fn update(self) -> Result<&'a Value, ModelError> {
         let expected = "nil, true or the argument (fail is for what did not take effect)";
         match is_done(&self) {
             true => Ok(&self.operation.input),
@@ -59,7 +59,7 @@ impl<'a> Recorded<'a> {
     }
 
     /// Returns the expected and the new value of a compare-and-set.
-    pub fn cas(self) -> Result<(&'a Value, &'a Value), ModelError> {
+    pub(crate) fn cas(self) -> Result<(&'a Value, &'a Value), ModelError> {
         let Some([old, new]) = self.operation.input.as_list() else {
             let found = format!("a cas with the argument {}", show(&self.input));
             return Err(self.error(found, "a list of two values, [expected new]"));
@@ -71,7 +71,7 @@ impl<'a> Recorded<'a> {
     ///
     /// The result is usually `true` or `false`. Some histories repeat the argument or have no
     /// result. The outcome `ok` then means that it swapped.
-    pub fn swapped(self) -> Result<bool, ModelError> {
+    pub(crate) fn swapped(self) -> Result<bool, ModelError> {
         match self.result() {
             None => Ok(true),
             Some(Value::Bool(swapped)) => Ok(*swapped),
@@ -80,33 +80,33 @@ impl<'a> Recorded<'a> {
         }
     }
 
-    pub fn error(self, found: impl Into<String>, expected: &str) -> ModelError {
+    pub(crate) fn error(self, found: impl Into<String>, expected: &str) -> ModelError {
         ModelError::new(self.model, &self, found, expected)
     }
 
     /// Refuses the operation's name.
-    pub fn unknown(self, expected: &str) -> ModelError {
+    pub(crate) fn unknown(self, expected: &str) -> ModelError {
         ModelError::unknown_f(self.model, &self, expected)
     }
 
     /// Refuses a value in the operation. `role` says what it is there, such as "token".
-    pub fn bad(self, role: &str, value: &Value, expected: &str) -> ModelError {
+    pub(crate) fn bad(self, role: &str, value: &Value, expected: &str) -> ModelError {
         self.error(
             format!("{} with the {role} {}", self.f, show(value)),
             expected,
         )
     }
 
-    pub fn bad_argument(self, expected: &str) -> ModelError {
+    pub(crate) fn bad_argument(self, expected: &str) -> ModelError {
         self.bad("argument", &self.input, expected)
     }
 
-    pub fn bad_result(self, expected: &str) -> ModelError {
+    pub(crate) fn bad_result(self, expected: &str) -> ModelError {
         self.bad("result", &self.output, expected)
     }
 
     /// Refuses an argument and a result that do not fit together.
-    pub fn bad_call(self, expected: &str) -> ModelError {
+    pub(crate) fn bad_call(self, expected: &str) -> ModelError {
         let (f, input, output) = (&self.f, show(&self.input), show(&self.output));
         self.error(
             format!("{f} with the argument {input} and the result {output}"),

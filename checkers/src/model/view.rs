@@ -74,19 +74,19 @@ impl Access<u32> {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RegisterView {
     /// The access of each operation, in input order. Values are numbered, and 0 is the initial one.
-    pub accesses: Vec<Access<u32>>,
+    pub(crate) accesses: Vec<Access<u32>>,
     /// How many values there are; every number in `accesses` is below it.
-    pub values: u32,
+    pub(crate) values: u32,
     /// Whether some accesses were inferred from later observations.
     ///
     /// If so, the view is valid only for the whole history. The model must build a new view for a
     /// prefix, or after operations are given an unknown outcome. Otherwise the view can be
     /// truncated or weakened along with the history.
-    pub looks_ahead: bool,
+    pub(crate) looks_ahead: bool,
     /// Whether the view may be linearizable when the history is not, because it omits constraints
     /// that a register cannot express. If so, a linearization of the view is verified against the
     /// model. A linearization of the history is always one of the view.
-    pub allows_more: bool,
+    pub(crate) allows_more: bool,
 }
 
 impl RegisterView {

@@ -16,7 +16,7 @@ use crate::model::erased::Erased;
 use crate::model::{
     Interval, Marks, Model, ModelError, NilReads, Recorded, RegisterView, brief, key_of, show,
 };
-pub use op::AppendListOp;
+pub(crate) use op::AppendListOp;
 
 pub(super) static APPEND_LIST: Descriptor = Descriptor {
     name: "append-list",

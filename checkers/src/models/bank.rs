@@ -21,7 +21,7 @@ mod op;
 mod projection;
 
 use balances::{Balances, account, balance, balances, set_balance, show};
-pub use op::{BankOp, Transfer};
+pub(crate) use op::{BankOp, Transfer};
 
 pub(super) static BANK: Descriptor = Descriptor {
     name: "bank",

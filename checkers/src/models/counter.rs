@@ -12,7 +12,7 @@ use crate::model::erased::Erased;
 use crate::model::{Interval, Model, ModelError, Monitored, NilReads, Recorded, is_done, key_of};
 use crate::models::monitors::counter;
 use crate::models::monitors::sums::{self, Sum};
-pub use op::CounterOp;
+pub(crate) use op::CounterOp;
 
 pub(super) static COUNTER: Descriptor = Descriptor {
     name: "counter",

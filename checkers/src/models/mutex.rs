@@ -10,7 +10,7 @@ use super::owner::{self, Owner, Request};
 use crate::model::erased::Erased;
 use crate::model::{Access, Interval, Model, ModelError, Monitored, RegisterView, key_of};
 use crate::models::monitors::mutex;
-pub use op::MutexOp;
+pub(crate) use op::MutexOp;
 
 pub(super) static MUTEX: Descriptor = Descriptor {
     name: "mutex",

@@ -62,7 +62,7 @@ impl Register {
     }
 
     /// Creates a register with read, write and compare-and-set.
-    pub fn with_cas(initial: Value, nil_reads: NilReads) -> Self {
+    pub(crate) fn with_cas(initial: Value, nil_reads: NilReads) -> Self {
         Register {
             initial,
             nil_reads,

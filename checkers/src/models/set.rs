@@ -17,7 +17,7 @@ use crate::model::{
     key_of, show,
 };
 use crate::models::monitors::set;
-pub use op::{Element, SetOp};
+pub(crate) use op::{Element, SetOp};
 
 pub(super) static SET: Descriptor = Descriptor {
     name: "set",

@@ -184,12 +184,12 @@ impl Pile {
     }
 
     /// Returns the number of elements.
-    pub fn height(&self) -> usize {
+    fn height(&self) -> usize {
         self.0.as_ref().map_or(0, |top| top.height)
     }
 
     /// Returns the elements, top first.
-    pub fn elements(&self) -> impl Iterator<Item = &Value> {
+    pub(crate) fn elements(&self) -> impl Iterator<Item = &Value> {
         std::iter::successors(self.0.as_deref(), |layer| layer.below.0.as_deref())
             .map(|layer| &layer.value)
     }

@@ -15,7 +15,7 @@ use crate::model::{
     Interval, Marks, Model, ModelError, Monitored, NilReads, Recorded, Touches, key_of, show,
 };
 use crate::models::monitors::versioned_register;
-pub use op::VersionedOp;
+pub(crate) use op::VersionedOp;
 
 pub(super) static VERSIONED_REGISTER: Descriptor = Descriptor {
     name: "versioned-register",

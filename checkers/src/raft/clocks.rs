@@ -36,7 +36,7 @@ pub(super) struct Clocks {
 impl Clocks {
     /// Notes an event, with its line if its time is from there and a logger wrote it.
     #[inline]
-    pub fn note(&mut self, event: &Event, logged: Option<&Entry>) {
+    pub(crate) fn note(&mut self, event: &Event, logged: Option<&Entry>) {
         if matches!(event.action, Action::Read { .. } | Action::Serve { .. }) {
             self.stamps |= 1 << logged.map_or(0, |entry| entry.stamps.len().min(7));
             logged.inspect(|entry| self.note_origin(entry, event.place));
@@ -67,7 +67,7 @@ impl Clocks {
     }
 
     /// Returns what the trace must have before a rule can be trusted.
-    pub fn doubt(&self, rule: Rule) -> Option<String> {
+    pub(crate) fn doubt(&self, rule: Rule) -> Option<String> {
         let need = match rule {
             Rule::FreshRead if self.stamps.count_ones() > 1 => {
                 "a `time` of its own in every line, or in none"
@@ -79,13 +79,13 @@ impl Clocks {
     }
 
     /// Returns what the trace must have for a rule that rests on the order of a node's lines.
-    pub fn disorder(&self, rule: Rule) -> Option<String> {
+    pub(crate) fn disorder(&self, rule: Rule) -> Option<String> {
         (self.step_back.is_some() && !rule.compares_two_lines())
             .then(|| "`seq`, as a node's lines may be out of order".to_owned())
     }
 
     /// Returns why the times cannot be from a shared clock.
-    pub fn mismatch(&self) -> Option<(Place, &'static str)> {
+    pub(crate) fn mismatch(&self) -> Option<(Place, &'static str)> {
         let what = "this time may be of another day or zone than the earlier ones (hint: log the date \
                     and the offset, or leave out --shared-clock)";
         Some((
@@ -95,7 +95,7 @@ impl Clocks {
         ))
     }
 
-    pub fn remark(&self) -> Option<(Place, String)> {
+    pub(crate) fn remark(&self) -> Option<(Place, String)> {
         let (place, node) = self.step_back.as_ref()?;
         let hint =
             "join its files from the oldest on; `seq` shows the order whatever the clock does";

@@ -32,7 +32,7 @@ pub(super) struct Cluster {
 }
 
 impl Cluster {
-    pub fn after(earlier_groups: usize) -> Self {
+    pub(crate) fn after(earlier_groups: usize) -> Self {
         Cluster {
             frames: if earlier_groups < PICTURED_GROUPS_MAX {
                 FRAMES_MAX
@@ -43,11 +43,11 @@ impl Cluster {
         }
     }
 
-    pub fn seen(&self) -> TracedSet {
+    pub(crate) fn seen(&self) -> TracedSet {
         self.members.iter().map(|member| member.seen).collect()
     }
 
-    pub fn take(
+    pub(crate) fn take(
         &mut self,
         event: Evidence,
         sources: &mut [Source],
@@ -209,7 +209,7 @@ impl Cluster {
     }
 
     /// Decides the provisional findings, now that all nodes' lines are in.
-    pub fn settle(&mut self, output: &mut Output) {
+    pub(crate) fn settle(&mut self, output: &mut Output) {
         let seen = self.seen();
         for place in 0..self.members.len() {
             let member = &mut self.members[place];

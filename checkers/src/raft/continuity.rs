@@ -152,7 +152,7 @@ impl Writer {
 impl Member {
     /// Whether a node's first event in another file goes on from its last one. That of another test
     /// would begin anew.
-    pub fn is_continued_by(&self, event: &Event) -> bool {
+    pub(crate) fn is_continued_by(&self, event: &Event) -> bool {
         let (process, synced) = (&self.node.process, &self.node.disk.synced);
         match (&event.action, self.seq.zip(event.seq)) {
             (Action::Boot { recovered, .. }, _) => {

@@ -32,7 +32,7 @@ pub(super) struct Stored {
 
 impl Stored {
     /// Returns the first entry that a write removes or replaces, apart from what its snapshot does.
-    pub fn removed_by(&self, write: &Write) -> Option<EntryId> {
+    pub(crate) fn removed_by(&self, write: &Write) -> Option<EntryId> {
         let (first, last) = (write.entries.first(), write.entries.last());
         let replaced = write
             .entries
@@ -50,7 +50,7 @@ impl Stored {
         self.log.get(index.max(covered + 1))
     }
 
-    pub fn write(&mut self, write: &Write, event: &Evidence) {
+    pub(crate) fn write(&mut self, write: &Write, event: &Evidence) {
         if let Some(term) = write.term {
             if term != self.term || write.vote.is_some() {
                 self.vote.clone_from(&write.vote);
@@ -80,7 +80,7 @@ impl Stored {
     }
 
     /// A log that does not have the snapshot's last entry goes (Raft §7).
-    pub fn install(&mut self, snapshot: &Entry, event: &Evidence) {
+    pub(crate) fn install(&mut self, snapshot: &Entry, event: &Evidence) {
         if snapshot.index > self.snapshot && self.log.lacks(snapshot.id()) {
             self.log = Log::default();
             // Without a word on the members, they are those of the start, unless a change was seen.
@@ -154,7 +154,7 @@ pub(super) struct Disk {
 }
 
 impl Disk {
-    pub fn recovered(state: Stored, promises: Promises) -> Self {
+    pub(crate) fn recovered(state: Stored, promises: Promises) -> Self {
         Disk {
             written: state.clone(),
             synced: state,
@@ -164,7 +164,7 @@ impl Disk {
     }
 
     /// Returns the first index that the write removes.
-    pub fn write(&mut self, write: &Write, event: &Evidence) -> Option<u64> {
+    pub(crate) fn write(&mut self, write: &Write, event: &Evidence) -> Option<u64> {
         let drops_log = write
             .snapshot
             .as_ref()
@@ -195,7 +195,7 @@ impl Disk {
     }
 
     /// Confirms one write with those before it in its file, or all writes.
-    pub fn sync(&mut self, id: Option<&Id>, event: &Evidence) {
+    pub(crate) fn sync(&mut self, id: Option<&Id>, event: &Evidence) {
         let mut left = id.map_or(self.unsynced.len(), |id| {
             self.position(id).map_or(0, |position| position + 1)
         });
@@ -234,7 +234,7 @@ impl Disk {
     }
 
     /// Takes a write back, with the later ones of its file. Any part of them may still be on the disk.
-    pub fn fail(&mut self, id: &Id) {
+    pub(crate) fn fail(&mut self, id: &Id) {
         let Some(position) = self.position(id) else {
             return;
         };
@@ -257,7 +257,7 @@ impl Disk {
     }
 
     /// Gives up the synced entries that an unconfirmed write may have removed.
-    pub fn limit_promises(&mut self) {
+    pub(crate) fn limit_promises(&mut self) {
         let removed = self
             .unsynced
             .iter()
@@ -269,7 +269,7 @@ impl Disk {
     }
 
     /// Returns the oldest write of some kind that waits for its sync.
-    pub fn waiting(&self, is_wanted: impl Fn(&Write) -> bool) -> Option<&Evidence> {
+    pub(crate) fn waiting(&self, is_wanted: impl Fn(&Write) -> bool) -> Option<&Evidence> {
         let found = self
             .unsynced
             .iter()

@@ -120,7 +120,7 @@ pub(super) fn is_event(entry: &Entry) -> bool {
 }
 
 impl Etcd {
-    pub fn translate(
+    pub(crate) fn translate(
         &mut self,
         entry: &Entry,
         group: Option<Id>,
@@ -181,13 +181,13 @@ impl Etcd {
     }
 
     /// Returns what the trace lacks to judge a rule, although it has that rule's events.
-    pub fn lack(&self, rule: Rule) -> Option<String> {
+    pub(crate) fn lack(&self, rule: Rule) -> Option<String> {
         let spans_starts = matches!(rule, Rule::MonotonicTerms | Rule::OneVotePerTerm);
         (spans_starts && self.forgetful_start.is_some()).then(|| "`synced`".to_owned())
     }
 
     /// Says what this trace cannot show. `at` puts a text at a place.
-    pub fn describe(&self, summary: &mut Summary, at: impl Fn(Place, &str) -> String) {
+    pub(crate) fn describe(&self, summary: &mut Summary, at: impl Fn(Place, &str) -> String) {
         summary.remarks.extend((!self.nodes.is_empty()).then(|| {
             "read as the trace of etcd's raft with the tag `with_tla`, which shows no syncs, no terms of \
              entries and no state machine (hint: the adapter for etcd's raft traces them)"

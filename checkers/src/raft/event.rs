@@ -42,7 +42,7 @@ pub(super) struct Entry {
 }
 
 impl Entry {
-    pub fn id(&self) -> EntryId {
+    pub(crate) fn id(&self) -> EntryId {
         EntryId {
             term: self.term,
             index: self.index,
@@ -54,7 +54,6 @@ impl Entry {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, strum::Display)]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Role {
     /// A learner is one too.
     #[default]
@@ -109,7 +108,7 @@ pub(super) struct Message {
 }
 
 impl Message {
-    pub fn new(kind: MessageType, peer: Id, term: u64) -> Self {
+    pub(crate) fn new(kind: MessageType, peer: Id, term: u64) -> Self {
         Message {
             kind,
             peer,
@@ -125,7 +124,7 @@ impl Message {
     }
 
     /// Returns the entries that it says the sender has.
-    pub fn named_entries(&self) -> impl Iterator<Item = EntryId> {
+    pub(crate) fn named_entries(&self) -> impl Iterator<Item = EntryId> {
         let entries = self.entries.iter().map(Entry::id);
         self.anchor
             .into_iter()

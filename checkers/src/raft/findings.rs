@@ -8,7 +8,6 @@ use super::rule::Rule;
 
 /// A broken rule.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Violation {
     /// The rule.
     pub rule: Rule,
@@ -28,7 +27,6 @@ pub struct Violation {
 
 /// An event, for people.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Cited {
     /// Its node.
     pub node: String,
@@ -48,7 +46,6 @@ pub struct Cited {
 
 /// An event, and what it made of its node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Frame {
     /// The event.
     pub event: Cited,
@@ -60,7 +57,6 @@ pub struct Frame {
 
 /// A node at one moment.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct NodeState {
     /// Its name.
     pub node: String,
@@ -82,7 +78,6 @@ pub struct NodeState {
 
 /// What a whole trace allowed the checker to say, apart from violations.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Summary {
     /// How many events were read.
     pub events: u64,
@@ -105,7 +100,6 @@ pub struct Summary {
 
 /// A rule that the trace lacks events for.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Unchecked {
     /// The rule.
     pub rule: Rule,
@@ -115,7 +109,6 @@ pub struct Unchecked {
 
 /// A step of the protocol that a run may wait for.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Milestone {
     /// The node has taken a role in a term.
     Role(Role, u64),

@@ -24,14 +24,14 @@ pub(super) fn differ<T: PartialEq>(one: Option<T>, other: Option<T>) -> bool {
 }
 
 impl Content {
-    pub fn new(hash: Option<ContentHash>, term: Option<u64>) -> Self {
+    pub(crate) fn new(hash: Option<ContentHash>, term: Option<u64>) -> Self {
         Content {
             hash,
             term: term.map(|term| NonZeroU32::MIN | (term << 1) as u32),
         }
     }
 
-    pub fn differs_from(self, other: Content) -> bool {
+    pub(crate) fn differs_from(self, other: Content) -> bool {
         differ(self.hash, other.hash) || differ(self.term, other.term)
     }
 }
@@ -67,7 +67,7 @@ pub(super) struct Ledger {
 
 impl Ledger {
     /// Adds what is new in `own`, unless it contradicts the record.
-    pub fn compare(
+    pub(crate) fn compare(
         &mut self,
         index: u64,
         term: u64,
@@ -103,7 +103,7 @@ impl Ledger {
         })
     }
 
-    pub fn erase(&mut self, index: u64, term: u64) {
+    pub(crate) fn erase(&mut self, index: u64, term: u64) {
         if let Ok(page) = self.page(index, term) {
             page.records[(index % PAGE_ENTRIES) as usize] = None;
         }
@@ -137,7 +137,7 @@ impl Ledger {
     }
 
     /// Returns the first index from `first` to `last` that has a record. The range must not be empty.
-    pub fn first_among(
+    pub(crate) fn first_among(
         &self,
         first: u64,
         last: u64,

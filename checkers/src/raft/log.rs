@@ -11,7 +11,6 @@ const TAIL_TERMS_MAX: usize = 64;
 
 /// Consecutive entries of one term.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Span {
     /// Their term.
     pub term: u64,
@@ -26,11 +25,11 @@ pub struct Span {
 pub(super) struct Log(Vec<Span>);
 
 impl Log {
-    pub fn spans(&self) -> &[Span] {
+    pub(crate) fn spans(&self) -> &[Span] {
         &self.0
     }
 
-    pub fn last(&self) -> EntryId {
+    pub(crate) fn last(&self) -> EntryId {
         self.0.last().map_or_else(EntryId::default, |span| EntryId {
             term: span.term,
             index: span.last,
@@ -43,12 +42,12 @@ impl Log {
     }
 
     /// Returns a copy without the terms that end before `index`.
-    pub fn tail(&self, index: u64) -> Log {
+    pub(crate) fn tail(&self, index: u64) -> Log {
         let first = self.position(index.min(self.last().index));
         Log(self.0[first.max(self.0.len().saturating_sub(TAIL_TERMS_MAX))..].to_vec())
     }
 
-    pub fn get(&self, index: u64) -> Option<EntryId> {
+    pub(crate) fn get(&self, index: u64) -> Option<EntryId> {
         let span = self.0.get(self.position(index))?;
         (span.first <= index).then_some(EntryId {
             term: span.term,
@@ -56,17 +55,17 @@ impl Log {
         })
     }
 
-    pub fn holds(&self, entry: EntryId) -> bool {
+    pub(crate) fn holds(&self, entry: EntryId) -> bool {
         self.get(entry.index) == Some(entry)
     }
 
     /// Whether it certainly does not have the entry.
-    pub fn lacks(&self, entry: EntryId) -> bool {
+    pub(crate) fn lacks(&self, entry: EntryId) -> bool {
         entry.index > self.last().index || self.get(entry.index).is_some_and(|own| own != entry)
     }
 
     /// Returns an own entry that cannot be in one log with `entry`, since terms rise with indexes.
-    pub fn rival_of(&self, entry: EntryId) -> Option<EntryId> {
+    pub(crate) fn rival_of(&self, entry: EntryId) -> Option<EntryId> {
         if let Some(own) = self.get(entry.index) {
             return (own != entry).then_some(own);
         }
@@ -83,7 +82,7 @@ impl Log {
     }
 
     /// Returns the first and last entry of each term, among those from `first` to `last`.
-    pub fn bounds(&self, first: u64, last: u64) -> impl Iterator<Item = EntryId> {
+    pub(crate) fn bounds(&self, first: u64, last: u64) -> impl Iterator<Item = EntryId> {
         let spans = self.0[self.position(first)..]
             .iter()
             .take_while(move |span| span.first.max(first) <= last);
@@ -96,7 +95,7 @@ impl Log {
     }
 
     /// Adds an entry unless its index is known. All entries between two of one term have that term.
-    pub fn learn(&mut self, EntryId { term, index }: EntryId) {
+    pub(crate) fn learn(&mut self, EntryId { term, index }: EntryId) {
         let position = self.position(index);
         let (before, after) = self.0.split_at_mut(position);
         match (before.last_mut(), after.first_mut()) {
@@ -118,7 +117,7 @@ impl Log {
     }
 
     /// Removes the entries from `index` on.
-    pub fn truncate(&mut self, index: u64) {
+    pub(crate) fn truncate(&mut self, index: u64) {
         self.0
             .truncate(self.0.partition_point(|span| span.first < index));
         if let Some(span) = self.0.last_mut() {

@@ -56,7 +56,7 @@ impl Finding {
 }
 
 impl Member {
-    pub fn describe_into(&self, state: &mut NodeState) {
+    pub(crate) fn describe_into(&self, state: &mut NodeState) {
         let (process, disk) = (&self.node.process, &self.node.disk);
         let spans = disk.written.log.spans();
         (state.role, state.term, state.commit) =
@@ -75,7 +75,11 @@ impl Member {
     }
 
     /// Names a violation that would count if this node had traced what the others do.
-    pub fn doubt(&self, traced_by_any: TracedSet, waived: &BTreeSet<Rule>) -> Option<String> {
+    pub(crate) fn doubt(
+        &self,
+        traced_by_any: TracedSet,
+        waived: &BTreeSet<Rule>,
+    ) -> Option<String> {
         let (needs, violation) = self.deferred.iter().find_map(|(needs, finding)| {
             let Finding::Violation(violation, _) = finding else {
                 return None;
@@ -92,7 +96,7 @@ impl Member {
     }
 
     /// Returns what a rule lacked to judge all of its steps.
-    pub fn lacked_for(&self, rule: Rule) -> TracedSet {
+    pub(crate) fn lacked_for(&self, rule: Rule) -> TracedSet {
         let undecided = self
             .deferred
             .iter()
@@ -112,7 +116,7 @@ impl Member {
         lacked
     }
 
-    pub fn knows_of(&self, suspicion: &Suspicion) -> bool {
+    pub(crate) fn knows_of(&self, suspicion: &Suspicion) -> bool {
         suspicion
             .rule
             .is_some_and(|rule| self.broken.contains(&rule))
@@ -125,7 +129,7 @@ impl Member {
             })
     }
 
-    pub fn charge(&mut self, needs: TracedSet, finding: Finding, output: &mut Output) {
+    pub(crate) fn charge(&mut self, needs: TracedSet, finding: Finding, output: &mut Output) {
         match finding {
             _ if !self.node.traced.covers(needs) => self.deferred.push((needs, finding)),
             Finding::Violation(violation, _) if self.broken.contains(&violation.rule) => {}
@@ -156,7 +160,7 @@ impl Member {
     }
 
     /// Reconsiders the deferred findings, now that it is known to trace these kinds.
-    pub fn release(&mut self, traced: TracedSet, output: &mut Output) {
+    pub(crate) fn release(&mut self, traced: TracedSet, output: &mut Output) {
         self.node.traced = self.node.traced.union(traced);
         for (needs, finding) in std::mem::take(&mut self.deferred) {
             self.charge(needs, finding, output);

@@ -30,14 +30,14 @@ fn reached_by(count: usize, voters: &BTreeSet<Id>, reached: impl Fn(&Id) -> u64)
 
 impl Members {
     /// Returns the voters, and in joint consensus the old voters. A quorum is a majority of both.
-    pub fn voter_sets(&self) -> impl Iterator<Item = &BTreeSet<Id>> {
+    pub(crate) fn voter_sets(&self) -> impl Iterator<Item = &BTreeSet<Id>> {
         [&self.voters, &self.outgoing]
             .into_iter()
             .filter(|set| !set.is_empty())
     }
 
     /// Returns the highest number that a quorum has reached.
-    pub fn reached_by_quorum(&self, reached: impl Fn(&Id) -> u64) -> u64 {
+    pub(crate) fn reached_by_quorum(&self, reached: impl Fn(&Id) -> u64) -> u64 {
         let sets = self.voter_sets();
         sets.map(|voters| reached_by(majority(voters), voters, &reached))
             .min()
@@ -45,19 +45,19 @@ impl Members {
     }
 
     /// Returns the highest number that some node of every quorum has reached.
-    pub fn reached_in_every_quorum(&self, reached: impl Fn(&Id) -> u64) -> u64 {
+    pub(crate) fn reached_in_every_quorum(&self, reached: impl Fn(&Id) -> u64) -> u64 {
         let sets = self.voter_sets();
         sets.map(|voters| reached_by(voters.len().div_ceil(2), voters, &reached))
             .max()
             .unwrap_or(0)
     }
 
-    pub fn is_quorum(&self, agrees: impl Fn(&Id) -> bool) -> bool {
+    pub(crate) fn is_quorum(&self, agrees: impl Fn(&Id) -> bool) -> bool {
         self.reached_by_quorum(|voter| agrees(voter).into()) > 0
     }
 
     /// Whether the majorities of some set of each always share a node.
-    pub fn overlaps(&self, other: &Members) -> bool {
+    pub(crate) fn overlaps(&self, other: &Members) -> bool {
         let always_meet = |one: &BTreeSet<Id>, other: &BTreeSet<Id>| {
             let shared = one.intersection(other).count();
             let needed = |set: &BTreeSet<Id>| majority(set).saturating_sub(set.len() - shared);

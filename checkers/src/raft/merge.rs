@@ -63,7 +63,7 @@ fn progress_at(event: &Event, (term, index): (u64, u64)) -> (u64, u64) {
 }
 
 impl Merge {
-    pub fn new(sources: usize) -> Self {
+    pub(crate) fn new(sources: usize) -> Self {
         Merge {
             queues: (0..sources).map(|_| Queue::default()).collect(),
             sent: vec![0; SENT_MAX],
@@ -74,7 +74,7 @@ impl Merge {
     }
 
     /// Returns a source whose next line is needed to go on.
-    pub fn starved(&self) -> Option<usize> {
+    pub(crate) fn starved(&self) -> Option<usize> {
         let is_starved = |queue: &Queue| queue.lines.is_empty() && !queue.is_ended;
         let first = self
             .queues
@@ -92,7 +92,7 @@ impl Merge {
     }
 
     /// Returns the next line with the number of its source. Times count only if they are from one clock.
-    pub fn next(&mut self, has_shared_clock: bool) -> Option<(usize, Line)> {
+    pub(crate) fn next(&mut self, has_shared_clock: bool) -> Option<(usize, Line)> {
         if self.is_sequential || self.queues.len() == 1 {
             let mut queues = self.queues.iter_mut().enumerate();
             return queues.find_map(|(source, queue)| Some((source, queue.lines.pop_front()?)));

@@ -23,14 +23,14 @@ pub(super) struct Mark {
 }
 
 impl Mark {
-    pub fn new(value: u64, event: &Evidence) -> Self {
+    pub(crate) fn new(value: u64, event: &Evidence) -> Self {
         Mark {
             value,
             event: Some(event.clone()),
         }
     }
 
-    pub fn raise(&mut self, value: u64, event: &Evidence) {
+    pub(crate) fn raise(&mut self, value: u64, event: &Evidence) {
         if value > self.value {
             *self = Mark::new(value, event);
         }
@@ -54,7 +54,7 @@ pub(super) struct RecentIds {
 }
 
 impl RecentIds {
-    pub fn note(&mut self, id: &Id, number: u64) {
+    pub(crate) fn note(&mut self, id: &Id, number: u64) {
         if self.newer.len() == IDS_MAX {
             self.has_dropped |= !self.older.is_empty();
             self.older = std::mem::take(&mut self.newer);
@@ -67,7 +67,7 @@ impl RecentIds {
         self.newer.insert(id.clone(), lowest);
     }
 
-    pub fn get(&self, id: &Id) -> Result<Option<u64>, Forgotten> {
+    pub(crate) fn get(&self, id: &Id) -> Result<Option<u64>, Forgotten> {
         match self.newer.get(id).or_else(|| self.older.get(id)) {
             None if self.has_dropped => Err(Forgotten),
             found => Ok(found.copied()),
@@ -103,12 +103,12 @@ pub(super) struct Node {
 }
 
 impl Node {
-    pub fn leave_unjudged(&mut self, rule: Rule, lacked: Traced) {
+    pub(crate) fn leave_unjudged(&mut self, rule: Rule, lacked: Traced) {
         self.unjudged.entry(rule).or_default().add_if(true, lacked);
     }
 
     /// Takes an answer from the checker's bounded memory, which a rule cannot do without.
-    pub fn recall<T>(&mut self, rule: Rule, answer: Result<T, Forgotten>) -> Option<T> {
+    pub(crate) fn recall<T>(&mut self, rule: Rule, answer: Result<T, Forgotten>) -> Option<T> {
         answer
             .inspect_err(|_| self.leave_unjudged(rule, Traced::NearbyLines))
             .ok()
@@ -159,19 +159,19 @@ pub(super) struct Process {
 
 impl Process {
     /// Returns its leadership, if it knows of no later term.
-    pub fn leading(&self) -> Option<&Leadership> {
+    pub(crate) fn leading(&self) -> Option<&Leadership> {
         self.leaderships
             .get(&self.term.value)
             .filter(|_| self.role == Role::Leader)
     }
 
     /// Whether a later term may have changed its log since it made a message of this term.
-    pub fn has_left(&self, term: u64) -> bool {
+    pub(crate) fn has_left(&self, term: u64) -> bool {
         self.term.value > term || self.has_heard_since(term + 1)
     }
 
     /// Whether it has heard from the leader of this term or a later one.
-    pub fn has_heard_since(&self, term: u64) -> bool {
+    pub(crate) fn has_heard_since(&self, term: u64) -> bool {
         self.leaders
             .last_key_value()
             .is_some_and(|(newest, _)| *newest >= term)
@@ -226,7 +226,7 @@ pub(super) struct Leadership {
 }
 
 impl Leadership {
-    pub fn repliers(&self) -> impl Iterator<Item = &Id> {
+    pub(crate) fn repliers(&self) -> impl Iterator<Item = &Id> {
         let replied = self
             .followers
             .iter()

@@ -13,7 +13,6 @@ use super::words::Names;
 
 /// What a node has certainly done.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub enum Observation<'a> {
     /// It is in this term.
     Term(u64),

@@ -35,7 +35,7 @@ pub(super) struct BadLine {
 }
 
 impl BadLine {
-    pub fn of_no_node(number: u64, why: Unreadable) -> Box<Self> {
+    pub(crate) fn of_no_node(number: u64, why: Unreadable) -> Box<Self> {
         let node = None;
         Box::new(BadLine { number, node, why })
     }

@@ -50,7 +50,7 @@ struct Log {
 }
 
 impl Reader {
-    pub fn new(sources: usize) -> Self {
+    pub(crate) fn new(sources: usize) -> Self {
         Reader {
             logs: (0..sources).map(|_| Log::default()).collect(),
             zeros: Zeros::default(),
@@ -63,7 +63,7 @@ impl Reader {
     }
 
     /// Adds the events of a line to a queue. An observer's times replace the one in the line.
-    pub fn read(
+    pub(crate) fn read(
         &mut self,
         line: &str,
         place: Place,
@@ -246,7 +246,7 @@ impl Reader {
     }
 
     /// Adds what was assumed in reading. `at` puts a text at a place.
-    pub fn describe(&self, summary: &mut Summary, at: impl Fn(Place, &str) -> String) {
+    pub(crate) fn describe(&self, summary: &mut Summary, at: impl Fn(Place, &str) -> String) {
         summary.remarks.extend(self.skipped.map(|(count, first)| {
             at(
                 first,

@@ -20,7 +20,6 @@ macro_rules! rules {
         #[derive(strum::Display, strum::IntoStaticStr, strum::VariantArray)]
         #[serde(rename_all = "kebab-case")]
         #[strum(serialize_all = "kebab-case")]
-        #[non_exhaustive]
         pub enum Rule {
             $(#[doc = $statement] $name,)*
         }

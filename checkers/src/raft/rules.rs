@@ -39,7 +39,7 @@ pub(super) struct Step<'a> {
 }
 
 impl Step<'_> {
-    pub fn take(mut self) -> Vec<Suspicion> {
+    pub(crate) fn take(mut self) -> Vec<Suspicion> {
         let event = self.event;
         self.node.process.moment += 1;
         match &event.action {

@@ -27,7 +27,7 @@ pub(super) struct Sampling {
 }
 
 impl Sampling {
-    pub fn note(&mut self, entry: &Entry, burst: &mut Burst) {
+    pub(crate) fn note(&mut self, entry: &Entry, burst: &mut Burst) {
         let is_unnumbered = entry.field("seq").is_none() && entry.location.is_some();
         let of_zap = entry
             .stamps
@@ -53,12 +53,12 @@ impl Sampling {
     }
 
     /// Returns what the trace must have before a rule can be trusted.
-    pub fn doubt(&self, rule: Rule) -> Option<String> {
+    pub(crate) fn doubt(&self, rule: Rule) -> Option<String> {
         (self.is_possible() && !rule.compares_two_lines())
             .then(|| "`seq`, as zap may have dropped lines".to_owned())
     }
 
-    pub fn remark(&self) -> Option<String> {
+    pub(crate) fn remark(&self) -> Option<String> {
         self.is_possible().then(|| {
             format!(
                 "zap's production logger drops most lines after {KEPT} in a second, and this trace has \

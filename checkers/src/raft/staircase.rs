@@ -28,7 +28,7 @@ impl<T> Default for Staircase<T> {
 
 impl<T> Staircase<T> {
     /// Returns whether the point tells anything new.
-    pub fn insert(&mut self, key: u64, value: u64, fact: impl FnOnce() -> T) -> bool {
+    pub(crate) fn insert(&mut self, key: u64, value: u64, fact: impl FnOnce() -> T) -> bool {
         if self
             .points
             .range(..=key)
@@ -63,7 +63,7 @@ impl<T> Staircase<T> {
         }
     }
 
-    pub fn next_key(&self, key: u64) -> Option<u64> {
+    pub(crate) fn next_key(&self, key: u64) -> Option<u64> {
         self.points
             .range(key.checked_add(1)?..)
             .next()
@@ -71,7 +71,7 @@ impl<T> Staircase<T> {
     }
 
     /// Returns the highest fact with a key below `key` and a value above `value`.
-    pub fn find(&self, key: u64, value: u64) -> Result<Option<&T>, Forgotten> {
+    pub(crate) fn find(&self, key: u64, value: u64) -> Result<Option<&T>, Forgotten> {
         match self.points.range(..key).next_back() {
             Some((_, (other, fact))) if *other > value => Ok(Some(fact)),
             _ if self

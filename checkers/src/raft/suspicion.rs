@@ -18,7 +18,7 @@ pub(super) enum Precondition {
 }
 
 impl Precondition {
-    pub fn is_about_names(&self) -> bool {
+    pub(crate) fn is_about_names(&self) -> bool {
         matches!(self, Precondition::AreNodes(_) | Precondition::AreListed(_))
     }
 }
@@ -41,14 +41,14 @@ pub(super) struct Suspicion {
 }
 
 impl Suspicion {
-    pub fn of(rule: Rule, deed: impl Into<String>) -> Self {
+    pub(crate) fn of(rule: Rule, deed: impl Into<String>) -> Self {
         Suspicion {
             rule: Some(rule),
             ..Suspicion::contradiction(deed).needing(rule.needs())
         }
     }
 
-    pub fn contradiction(deed: impl Into<String>) -> Self {
+    pub(crate) fn contradiction(deed: impl Into<String>) -> Self {
         Suspicion {
             rule: None,
             needs: TracedSet::of(&[Traced::Boot]),
@@ -61,40 +61,40 @@ impl Suspicion {
     }
 
     /// Replaces the needs of the rule with those of this way to break it.
-    pub fn needing(self, needs: &[Traced]) -> Self {
+    pub(crate) fn needing(self, needs: &[Traced]) -> Self {
         Suspicion {
             needs: TracedSet::of(needs),
             ..self
         }
     }
 
-    pub fn also_needing(self, need: Traced) -> Self {
+    pub(crate) fn also_needing(self, need: Traced) -> Self {
         Suspicion {
             needs: self.needs.union(TracedSet::of(&[need])),
             ..self
         }
     }
 
-    pub fn citing<'a>(mut self, events: impl IntoIterator<Item = &'a Evidence>) -> Self {
+    pub(crate) fn citing<'a>(mut self, events: impl IntoIterator<Item = &'a Evidence>) -> Self {
         self.evidence.extend(events.into_iter().cloned());
         self
     }
 
-    pub fn blaming(self, culprit: &Evidence) -> Self {
+    pub(crate) fn blaming(self, culprit: &Evidence) -> Self {
         Suspicion {
             culprit: Some(culprit.clone()),
             ..self
         }
     }
 
-    pub fn provided(self, precondition: Precondition) -> Self {
+    pub(crate) fn provided(self, precondition: Precondition) -> Self {
         Suspicion {
             precondition: Some(precondition.into()),
             ..self
         }
     }
 
-    pub fn but(self, flaw: impl Into<String>) -> Self {
+    pub(crate) fn but(self, flaw: impl Into<String>) -> Self {
         Suspicion {
             flaw: flaw.into(),
             ..self

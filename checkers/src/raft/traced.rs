@@ -114,27 +114,27 @@ impl FromIterator<TracedSet> for TracedSet {
 }
 
 impl TracedSet {
-    pub fn of(kinds: &[Traced]) -> Self {
+    pub(crate) fn of(kinds: &[Traced]) -> Self {
         TracedSet(kinds.iter().fold(0, |bits, kind| bits | 1 << *kind as u32))
     }
 
-    pub fn has(self, kind: Traced) -> bool {
+    pub(crate) fn has(self, kind: Traced) -> bool {
         self.covers(TracedSet::of(&[kind]))
     }
 
-    pub fn covers(self, other: Self) -> bool {
+    pub(crate) fn covers(self, other: Self) -> bool {
         self.0 & other.0 == other.0
     }
 
-    pub fn union(self, other: Self) -> Self {
+    pub(crate) fn union(self, other: Self) -> Self {
         TracedSet(self.0 | other.0)
     }
 
-    pub fn without(self, other: Self) -> Self {
+    pub(crate) fn without(self, other: Self) -> Self {
         TracedSet(self.0 & !other.0)
     }
 
-    pub fn kinds(self) -> impl Iterator<Item = Traced> {
+    pub(crate) fn kinds(self) -> impl Iterator<Item = Traced> {
         Traced::VARIANTS
             .iter()
             .copied()
@@ -143,7 +143,7 @@ impl TracedSet {
 
     /// A node that traces some messages that it receives, and none of a kind that its peers trace,
     /// has received none of that kind.
-    pub fn with_receipts_of(self, peers: Self) -> Self {
+    pub(crate) fn with_receipts_of(self, peers: Self) -> Self {
         use Traced::*;
         let receipts = TracedSet::of(&[
             ReceiveVote,
@@ -159,19 +159,19 @@ impl TracedSet {
         }
     }
 
-    pub fn with_promised(self) -> Self {
+    pub(crate) fn with_promised(self) -> Self {
         match self.has(Traced::Complete) {
             true => TracedSet(self.0 | ((1 << Traced::Complete as u32) - 1)),
             false => self,
         }
     }
 
-    pub fn add_if(&mut self, is_traced: bool, kind: Traced) {
+    pub(crate) fn add_if(&mut self, is_traced: bool, kind: Traced) {
         self.0 |= u64::from(is_traced) << kind as u32;
     }
 
     /// Adds what an event shows to be traced.
-    pub fn note(&mut self, action: &Action) {
+    pub(crate) fn note(&mut self, action: &Action) {
         let kind = match action {
             Action::Boot {
                 recovered,

@@ -20,11 +20,11 @@ impl fmt::Display for EntryId {
 pub(super) struct Names(pub FxHashMap<Id, Option<String>>);
 
 impl Names {
-    pub fn knows(&self, node: &Id) -> bool {
+    pub(crate) fn knows(&self, node: &Id) -> bool {
         self.0.contains_key(node)
     }
 
-    pub fn of(&self, node: &Id) -> String {
+    pub(crate) fn of(&self, node: &Id) -> String {
         match self.0.get(node) {
             Some(Some(name)) => name.clone(),
             _ if node.0.bytes().all(|byte| byte.is_ascii_digit()) => format!("node {}", node.0),
@@ -32,7 +32,7 @@ impl Names {
         }
     }
 
-    pub fn voters(&self, members: &Members) -> String {
+    pub(crate) fn voters(&self, members: &Members) -> String {
         let set = |voters: &BTreeSet<Id>| {
             format!(
                 "{{{}}}",
@@ -42,7 +42,7 @@ impl Names {
         Vec::from_iter(members.voter_sets().map(set)).join(" jointly with ")
     }
 
-    pub fn describe(&self, event: &Event) -> String {
+    pub(crate) fn describe(&self, event: &Event) -> String {
         let deed = match &event.action {
             Action::Boot { recovered, .. } => match self.parts(recovered) {
                 parts if parts.is_empty() => "starts with no data".to_owned(),

@@ -215,7 +215,7 @@ pub(super) struct Zeros {
 impl Zeros {
     /// Notes an event whose `absent` fields were filled in.
     #[inline]
-    pub fn note(&mut self, event: &Event, absent: &[Slot]) {
+    pub(crate) fn note(&mut self, event: &Event, absent: &[Slot]) {
         let mut note = |slot: Slot, is_zero: bool| {
             if !absent.contains(&slot) {
                 self.written |= slot.bit();
@@ -255,7 +255,7 @@ impl Zeros {
 
     /// Returns what the trace must show before a rule can be trusted. `is_node` tells whether the
     /// trace gives a name to some node, apart from the field in question.
-    pub fn doubt(&self, rule: Rule, is_node: &dyn Fn(Slot, &Id) -> bool) -> Option<String> {
+    pub(crate) fn doubt(&self, rule: Rule, is_node: &dyn Fn(Slot, &Id) -> bool) -> Option<String> {
         // Such a heartbeat may or may not have made a consistency check.
         if rule == Rule::FollowerCommit && self.has_bare_heartbeat && self.blurs_previous {
             return Some("a `previous` of index 0 that differs from none".to_owned());
@@ -283,7 +283,7 @@ impl Zeros {
     }
 
     /// Says which fields were read as zero. `at` puts a text at a place.
-    pub fn describe(
+    pub(crate) fn describe(
         &self,
         summary: &mut Summary,
         is_node: &dyn Fn(Slot, &Id) -> bool,

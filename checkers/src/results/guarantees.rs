@@ -24,7 +24,7 @@ pub enum Guarantee {
 
 impl Guarantee {
     /// Returns the guarantee's name.
-    pub fn as_str(self) -> &'static str {
+    fn as_str(self) -> &'static str {
         match self {
             Guarantee::SequentialConsistency => "sequential consistency",
             Guarantee::RegularRegister => "regular register",

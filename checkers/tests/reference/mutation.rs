@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Variant {
+pub(crate) struct Variant {
     line: u32,
     column: u32,
     code: &'static str,
@@ -17,7 +17,7 @@ pub struct Variant {
 }
 
 impl Variant {
-    pub fn is_interrupted(self) -> bool {
+    pub(crate) fn is_interrupted(self) -> bool {
         self.way == "follows an interruption"
     }
 }
@@ -42,20 +42,20 @@ thread_local! {
 }
 
 /// Returns the variants of all sites that `run` reaches.
-pub fn list(run: impl FnOnce()) -> Vec<Variant> {
+pub(crate) fn list(run: impl FnOnce()) -> Vec<Variant> {
     MODE.set(Mode::Listing);
     run();
     MODE.set(Mode::Correct);
     Vec::from_iter(LISTED.take())
 }
 
-pub fn with(variant: Variant, run: impl FnOnce()) {
+pub(crate) fn with(variant: Variant, run: impl FnOnce()) {
     MODE.set(Mode::Faulty(variant));
     run();
     MODE.set(Mode::Correct);
 }
 
-pub fn way_at(
+pub(crate) fn way_at(
     line: u32,
     column: u32,
     code: &'static str,

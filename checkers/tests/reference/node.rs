@@ -25,7 +25,7 @@ struct Read {
 }
 
 #[derive(Debug, Clone, Default)]
-pub struct Node {
+pub(crate) struct Node {
     pub id: usize,
     founders: Nodes,
     pub state: State,
@@ -48,7 +48,7 @@ pub struct Node {
 }
 
 impl Node {
-    pub fn new(id: usize, founders: Nodes) -> Self {
+    pub(crate) fn new(id: usize, founders: Nodes) -> Self {
         let mut node = Node {
             id,
             founders,
@@ -61,7 +61,7 @@ impl Node {
     }
 
     /// A correct node ignores the interruptions.
-    pub fn step(&mut self, step: u64, input: Input, interruptions: Vec<Input>) {
+    pub(crate) fn step(&mut self, step: u64, input: Input, interruptions: Vec<Input>) {
         (self.step, self.interruptions) = (step, interruptions);
         self.events.clear();
         self.handle(input);
@@ -69,7 +69,7 @@ impl Node {
 
     /// Takes over all that a faulty twin's trace has shown. The bookkeeping stays correct, so a
     /// mistake there makes a later step faulty: the one that acts on it.
-    pub fn catch_up_with(&mut self, twin: &Node) {
+    pub(crate) fn catch_up_with(&mut self, twin: &Node) {
         let mut books = std::mem::take(&mut self.books);
         books
             .writes
@@ -81,11 +81,11 @@ impl Node {
         };
     }
 
-    pub fn was_interrupted(&self) -> bool {
+    pub(crate) fn was_interrupted(&self) -> bool {
         self.interruptions.is_empty()
     }
 
-    pub fn interrupt(&mut self) {
+    pub(crate) fn interrupt(&mut self) {
         for input in std::mem::take(&mut self.interruptions) {
             self.handle(input);
         }
@@ -581,7 +581,7 @@ impl Node {
         self.events.extend(self.held.drain(..).map(Event::Send));
     }
 
-    pub fn wants_sync(&self) -> bool {
+    pub(crate) fn wants_sync(&self) -> bool {
         self.is_dirty || !self.held.is_empty()
     }
 }

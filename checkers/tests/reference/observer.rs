@@ -7,7 +7,7 @@ use crate::node::Node;
 use crate::protocol::*;
 
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub enum Harm {
+pub(crate) enum Harm {
     TwoLeaders,
     LogsDiffer,
     CommitsDiffer,
@@ -19,7 +19,7 @@ pub enum Harm {
 }
 
 #[derive(Default)]
-pub struct Observer {
+pub(crate) struct Observer {
     leaders: BTreeMap<u64, usize>,
 
     /// By index, each with the term of the first node that relied on it.
@@ -47,7 +47,7 @@ fn logs_match(one: &State, other: &State) -> bool {
 
 impl Observer {
     /// Looks at the cluster after a step of `node`.
-    pub fn observe(&mut self, node: &Node, all: &[Node]) -> Result<(), Harm> {
+    pub(crate) fn observe(&mut self, node: &Node, all: &[Node]) -> Result<(), Harm> {
         let is_message = |event: &Event| matches!(event, Event::Send(_) | Event::Receive(_));
         if node.events.iter().all(is_message) {
             return Ok(());

@@ -1,22 +1,22 @@
 //! What the reference stores, sends and traces.
 
-pub const NODES_MAX: usize = 5;
+pub(crate) const NODES_MAX: usize = 5;
 
 /// One bit for each node.
-pub type Nodes = u8;
+pub(crate) type Nodes = u8;
 
-pub fn each(nodes: Nodes) -> impl Iterator<Item = usize> {
+pub(crate) fn each(nodes: Nodes) -> impl Iterator<Item = usize> {
     (0..NODES_MAX).filter(move |node| nodes >> node & 1 == 1)
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
-pub struct Position {
+pub(crate) struct Position {
     pub index: u64,
     pub term: u64,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub struct Entry {
+pub(crate) struct Entry {
     pub term: u64,
     /// 0 unless a client wrote it.
     pub value: u64,
@@ -25,7 +25,7 @@ pub struct Entry {
 
 impl Entry {
     /// The state machine is a digest of the clients' writes, in their order.
-    pub fn applied_to(self, machine: u64) -> u64 {
+    pub(crate) fn applied_to(self, machine: u64) -> u64 {
         match self.value {
             0 => machine,
             value => (machine * 1009 + value) % 1_000_000_007,
@@ -34,14 +34,14 @@ impl Entry {
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
-pub struct Snapshot {
+pub(crate) struct Snapshot {
     pub last: Position,
     pub voters: Nodes,
     pub machine: u64,
 }
 
 #[derive(Debug, Clone, Default, PartialEq)]
-pub struct State {
+pub(crate) struct State {
     pub term: u64,
     pub vote: Option<usize>,
     pub snapshot: Snapshot,
@@ -50,13 +50,13 @@ pub struct State {
 }
 
 impl State {
-    pub fn entry(&self, index: u64) -> Option<Entry> {
+    pub(crate) fn entry(&self, index: u64) -> Option<Entry> {
         let offset = index.checked_sub(self.snapshot.last.index + 1)?;
         self.log.get(offset as usize).copied()
     }
 
     /// Returns 0 for an entry that it does not have.
-    pub fn term_at(&self, index: u64) -> u64 {
+    pub(crate) fn term_at(&self, index: u64) -> u64 {
         match self.entry(index) {
             Some(entry) => entry.term,
             None if index == self.snapshot.last.index => self.snapshot.last.term,
@@ -64,7 +64,7 @@ impl State {
         }
     }
 
-    pub fn last(&self) -> Position {
+    pub(crate) fn last(&self) -> Position {
         let index = self.snapshot.last.index + self.log.len() as u64;
         Position {
             index,
@@ -73,7 +73,7 @@ impl State {
     }
 
     /// Returns the last configuration up to an index, and its own index if it is still in the log.
-    pub fn configuration(&self, until: u64) -> (Nodes, u64) {
+    pub(crate) fn configuration(&self, until: u64) -> (Nodes, u64) {
         (self.snapshot.last.index + 1..=until)
             .rev()
             .find_map(|index| Some((self.entry(index)?.voters?, index)))
@@ -82,7 +82,7 @@ impl State {
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
-pub enum Role {
+pub(crate) enum Role {
     #[default]
     Follower,
     Candidate,
@@ -90,7 +90,7 @@ pub enum Role {
 }
 
 #[derive(Debug, Clone, PartialEq)]
-pub struct Append {
+pub(crate) struct Append {
     pub previous: Position,
     pub entries: Vec<Entry>,
     pub commit: u64,
@@ -99,7 +99,7 @@ pub struct Append {
 }
 
 #[derive(Debug, Clone, PartialEq)]
-pub enum Body {
+pub(crate) enum Body {
     Vote {
         last: Position,
     },
@@ -116,7 +116,7 @@ pub enum Body {
 }
 
 #[derive(Debug, Clone, PartialEq)]
-pub struct Message {
+pub(crate) struct Message {
     pub from: usize,
     pub to: usize,
     pub term: u64,
@@ -126,7 +126,7 @@ pub struct Message {
 }
 
 #[derive(Debug, Clone)]
-pub enum Input {
+pub(crate) enum Input {
     Message(Message),
     Timeout,
     /// Sends `count` entries, beginning `back` before the end. Any choice is safe, so this stands
@@ -150,7 +150,7 @@ pub enum Input {
 }
 
 #[derive(Debug, Clone, PartialEq)]
-pub enum Event {
+pub(crate) enum Event {
     Boot {
         state: State,
         commit: u64,

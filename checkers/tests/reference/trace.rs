@@ -7,7 +7,7 @@ use crate::world::Line;
 
 /// What a trace may leave out.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub enum Omission {
+pub(crate) enum Omission {
     /// The lines that have this text.
     Lines(&'static str),
     /// `complete`, `state`, the `id` of messages and the entry in `serve`.
@@ -15,7 +15,7 @@ pub enum Omission {
     NoOps,
 }
 
-pub const OMISSIONS: [Omission; 25] = {
+pub(crate) const OMISSIONS: [Omission; 25] = {
     use Omission::*;
     [
         OptionalFields,
@@ -47,9 +47,9 @@ pub const OMISSIONS: [Omission; 25] = {
 };
 
 #[derive(Clone, Copy)]
-pub struct Without<'a>(pub &'a [Omission]);
+pub(crate) struct Without<'a>(pub &'a [Omission]);
 
-pub const FULL: Without<'_> = Without(&[]);
+pub(crate) const FULL: Without<'_> = Without(&[]);
 
 fn members(voters: Nodes) -> String {
     let [voters, learners] = [voters, !voters].map(|nodes| Vec::from_iter(each(nodes)));
@@ -81,7 +81,7 @@ fn ballot(term: u64, vote: Option<usize>) -> String {
 
 impl Without<'_> {
     /// Returns the violations in their order. An omitted line stays as an empty one, to keep the numbers.
-    pub fn check(self, files: &[Vec<Line>]) -> (Vec<Violation>, Summary) {
+    pub(crate) fn check(self, files: &[Vec<Line>]) -> (Vec<Violation>, Summary) {
         let mut settings = Settings::default();
         settings.shared_clock = true;
         let sources = (0..files.len()).map(|file| Source::file(file.to_string(), settings.clone()));
@@ -97,7 +97,7 @@ impl Without<'_> {
         (violations, summary)
     }
 
-    pub fn text(self, Line { step, node, event }: &Line) -> String {
+    pub(crate) fn text(self, Line { step, node, event }: &Line) -> String {
         let text = format!(
             r#"{{"time":{step},"node":{node},"event":{}}}"#,
             self.fields(event)

@@ -12,10 +12,10 @@ const STEPS: u64 = 700;
 const IN_FLIGHT_MAX: usize = 40;
 
 /// A linear congruential generator. Unoptimised, the project's own would take most of a run's time.
-pub struct Dice(pub u64);
+pub(crate) struct Dice(pub u64);
 
 impl Dice {
-    pub fn below(&mut self, bound: usize) -> usize {
+    pub(crate) fn below(&mut self, bound: usize) -> usize {
         self.0 = self
             .0
             .wrapping_mul(6_364_136_223_846_793_005)
@@ -23,7 +23,7 @@ impl Dice {
         (self.0 >> 33) as usize % bound
     }
 
-    pub fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
+    pub(crate) fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
         choices[self.below(choices.len())]
     }
 }
@@ -61,14 +61,14 @@ const WEIGHTS: [(Move, &[usize]); 12] = [
 ];
 
 #[derive(Clone)]
-pub struct Line {
+pub(crate) struct Line {
     pub step: u64,
     pub node: usize,
     pub event: Event,
 }
 
 #[derive(Default)]
-pub struct Run {
+pub(crate) struct Run {
     /// They end with the step that did harm.
     pub lines: Vec<Line>,
     pub harm: Option<Harm>,
@@ -76,7 +76,7 @@ pub struct Run {
     pub faulty_steps: BTreeSet<u64>,
 }
 
-pub struct World {
+pub(crate) struct World {
     dice: Dice,
     moves: Vec<Move>,
     nodes: Vec<Node>,
@@ -89,7 +89,7 @@ pub struct World {
 }
 
 impl World {
-    pub fn new(seed: u64) -> Self {
+    pub(crate) fn new(seed: u64) -> Self {
         let mut dice = Dice(seed);
         let (size, founders) = dice.pick(&[
             (3, 0b111),
@@ -115,7 +115,7 @@ impl World {
     }
 
     /// Makes the run tell its faulty steps, which doubles its time.
-    pub fn with_twins(self) -> Self {
+    pub(crate) fn with_twins(self) -> Self {
         World {
             twins: self.nodes.clone(),
             ..self
@@ -123,7 +123,7 @@ impl World {
     }
 
     /// Runs a variant, which is correct in the `spared` steps.
-    pub fn run(mut self, variant: Option<Variant>, spared: &[u64]) -> Run {
+    pub(crate) fn run(mut self, variant: Option<Variant>, spared: &[u64]) -> Run {
         let (mut run, mut observer) = (Run::default(), Observer::default());
         (0..self.nodes.len()).for_each(|node| self.record(0, node, &mut run));
         // A mistake that is made every time often stops the cluster before it can do harm.

@@ -13,6 +13,7 @@
 //! Other systems than Linux on x86-64 can only read a [`Record`].
 
 #[cfg(target_os = "linux")]
+#[allow(missing_docs, reason = "its names are those of gdb's protocol")]
 pub mod debugger;
 #[cfg_attr(
     not(all(target_os = "linux", target_arch = "x86_64")),
@@ -80,5 +81,5 @@ pub struct Replay {
     /// From this time on, the other seed decides.
     pub fork: Option<(u64, u64)>,
     /// At this time the nodes are left stopped, for a debugger.
-    pub until_ms: Option<u64>,
+    pub(crate) until_ms: Option<u64>,
 }

@@ -16,10 +16,10 @@ use basics::{Context, Error, Result};
 use serde::{Deserialize, Serialize};
 
 /// The version of the three files.
-pub const VERSION: u32 = 1;
+pub(crate) const VERSION: u32 = 1;
 
 /// Their folder within a run's.
-pub const FOLDER: &str = "deterministic";
+pub(crate) const FOLDER: &str = "deterministic";
 
 pub(crate) const RECORD: &str = "record.json";
 pub(crate) const STEPS: &str = "steps.bin";
@@ -28,16 +28,15 @@ pub(crate) const MESSAGES: &str = "messages.bin";
 /// What a run did, and what it ran on.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Record {
     /// The format's version.
-    pub version: u32,
+    pub(crate) version: u32,
     /// How many steps were taken.
     pub steps: u64,
     /// The digest of each step's thread, call and time, and of the bytes that it wrote.
     pub digest: String,
     /// The virtual time of the whole run, the start of its nodes included.
-    pub virtual_ms: u64,
+    pub(crate) virtual_ms: u64,
     /// The names of the hosts, by their ports.
     pub hosts: BTreeMap<u8, String>,
     /// The kernel and the processor.

@@ -86,11 +86,11 @@ pub struct Shift {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Held {
     /// Its name.
-    pub thread: String,
+    pub(crate) thread: String,
     /// The system call before which it stood.
-    pub call: String,
+    pub(crate) call: String,
     /// For how long.
-    pub held_ms: u64,
+    pub(crate) held_ms: u64,
 }
 
 impl Request {

@@ -24,7 +24,7 @@ pub struct Client {
 
 /// The error for a request without a successful reply.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum CallError {
+pub(crate) enum CallError {
     /// No reply arrived in time.
     #[error("no answer within {0} ms")]
     Timeout(u64),
@@ -54,7 +54,7 @@ impl Client {
     ///
     /// # Errors
     /// Fails on a timeout, an error reply or a reply of another type.
-    pub fn call(
+    pub(crate) fn call(
         &mut self,
         node: &Name,
         kind: &str,
@@ -132,7 +132,7 @@ impl Client {
     ///
     /// # Errors
     /// Reports a protocol violation if the field is missing or `read` rejects it.
-    pub fn field<T>(
+    pub(crate) fn field<T>(
         node: &Name,
         answer: &Body,
         name: &str,
@@ -145,11 +145,6 @@ impl Client {
                 Exact(answer)
             ))
         })
-    }
-
-    /// Returns the client's name.
-    pub fn name(&self) -> &Name {
-        &self.name
     }
 }
 

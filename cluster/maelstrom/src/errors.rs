@@ -6,7 +6,7 @@ use crate::message::Body;
 
 /// A reply of type `error`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ErrorReply {
+pub(crate) struct ErrorReply {
     /// The code.
     pub code: i64,
     /// The sender's error message.
@@ -29,17 +29,17 @@ const CODES: [(i64, &str); 11] = [
 ];
 
 /// The request type is unknown.
-pub const NOT_SUPPORTED: i64 = 10;
+pub(crate) const NOT_SUPPORTED: i64 = 10;
 /// A field is missing or of the wrong kind.
-pub const MALFORMED_REQUEST: i64 = 12;
+pub(crate) const MALFORMED_REQUEST: i64 = 12;
 /// The key does not exist.
-pub const KEY_DOES_NOT_EXIST: i64 = 20;
+pub(crate) const KEY_DOES_NOT_EXIST: i64 = 20;
 /// The current value differs from the expected one.
-pub const PRECONDITION_FAILED: i64 = 22;
+pub(crate) const PRECONDITION_FAILED: i64 = 22;
 
 impl ErrorReply {
     /// Parses a reply body. Returns `None` if it is not an error or has no code.
-    pub fn of(body: &Body) -> Option<Self> {
+    pub(crate) fn of(body: &Body) -> Option<Self> {
         if body.get("type")?.as_str()? != "error" {
             return None;
         }
@@ -52,7 +52,7 @@ impl ErrorReply {
 
     /// Returns true if the operation did not and never will take effect. Timeouts, crashes, custom
     /// codes and undefined codes give no such guarantee.
-    pub fn is_definite(&self) -> bool {
+    pub(crate) fn is_definite(&self) -> bool {
         !matches!(self.code, 0 | 13) && CODES.iter().any(|(code, _)| *code == self.code)
     }
 }

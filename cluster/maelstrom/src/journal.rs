@@ -31,7 +31,7 @@ pub(crate) struct Journal {
 }
 
 impl Journal {
-    pub fn create(path: &Path, shown: Shown) -> io::Result<Self> {
+    pub(crate) fn create(path: &Path, shown: Shown) -> io::Result<Self> {
         Ok(Journal {
             file: Some(BufWriter::with_capacity(64 << 10, File::create(path)?)),
             bytes: 0,
@@ -41,7 +41,7 @@ impl Journal {
 
     /// Creates a journal that discards everything.
     #[cfg(test)]
-    pub fn none() -> Self {
+    pub(crate) fn none() -> Self {
         Journal {
             file: None,
             bytes: 0,
@@ -49,26 +49,26 @@ impl Journal {
         }
     }
 
-    pub fn sent(&mut self, time_ns: i64, message: &Message) {
+    pub(crate) fn sent(&mut self, time_ns: i64, message: &Message) {
         if let Some(show) = &self.shown.sent {
             show.line(&format!("sent {}", message.to_line().trim_end()));
         }
         self.write(time_ns, "send", None, message);
     }
 
-    pub fn received(&mut self, time_ns: i64, message: &Message) {
+    pub(crate) fn received(&mut self, time_ns: i64, message: &Message) {
         if let Some(show) = &self.shown.received {
             show.line(&format!("received {}", message.to_line().trim_end()));
         }
         self.write(time_ns, "recv", None, message);
     }
 
-    pub fn dropped(&mut self, time_ns: i64, why: &str, message: &Message) {
+    pub(crate) fn dropped(&mut self, time_ns: i64, why: &str, message: &Message) {
         self.write(time_ns, "drop", Some(why), message);
     }
 
     /// Flushes buffered lines to the operating system.
-    pub fn flush(&mut self) {
+    pub(crate) fn flush(&mut self) {
         if let Some(file) = &mut self.file {
             // The log is only a debugging aid, so a failure must not stop the run.
             let _ = file.flush();

@@ -39,22 +39,18 @@ mod stats;
 mod target;
 mod topology;
 
+pub use challenges::Challenge;
+pub use client::Client;
+pub use journal::Shown;
+pub use latency::{Latency, LatencyDist};
+pub use net::{NODES_MAX, Net};
+pub use node_client::NodeClient;
+pub use options::{Availability, MaelstromOptions, Partitions, fraction_ppm};
+pub use print::Print;
+pub use services::SERVICES;
+pub use topology::Topology;
 #[cfg(target_os = "linux")]
 pub use {
     crate::cluster::{Cluster, ClusterSpec, OpenError},
     nodes::{Nodes, NodesSpec, StartError},
-};
-pub use {
-    challenges::Challenge,
-    client::{CallError, Client},
-    errors::ErrorReply,
-    journal::Shown,
-    latency::{Latency, LatencyDist},
-    message::{Body, Malformed, Message},
-    net::{NODES_MAX, Net},
-    node_client::NodeClient,
-    options::{Availability, MaelstromOptions, Partitions, fraction_ppm},
-    print::Print,
-    services::SERVICES,
-    topology::Topology,
 };

@@ -37,7 +37,7 @@ pub(crate) enum Dropped {
 
 impl Dropped {
     /// Returns the name used in the message log and statistics.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Dropped::Cut => "partitioned",
             Dropped::Lost => "lost",
@@ -76,7 +76,7 @@ pub(crate) struct Link {
 
 impl Link {
     /// Creates the link from port `from` to port `to`.
-    pub fn new(seed: u64, from: u8, to: u8, conditions: Conditions) -> Self {
+    pub(crate) fn new(seed: u64, from: u8, to: u8, conditions: Conditions) -> Self {
         let number = u32::from(from) << 8 | u32::from(to);
         Link {
             conditions,
@@ -89,7 +89,7 @@ impl Link {
     }
 
     /// Replaces the rules. Unchanged rules keep their state. Returns the counters of removed rules.
-    pub fn replace(&mut self, mut fresh: Vec<LinkRule>) -> Vec<(u64, RuleCounts)> {
+    pub(crate) fn replace(&mut self, mut fresh: Vec<LinkRule>) -> Vec<(u64, RuleCounts)> {
         let mut retired = Vec::new();
         for old in std::mem::take(&mut self.rules) {
             match fresh.iter_mut().find(|new| new.is_same_as(&old)) {
@@ -104,7 +104,7 @@ impl Link {
     }
 
     /// Returns the counters of this fault's rules.
-    pub fn rule_counts(&self, fault: u64) -> impl Iterator<Item = &RuleCounts> {
+    pub(crate) fn rule_counts(&self, fault: u64) -> impl Iterator<Item = &RuleCounts> {
         let of_fault = self
             .rules
             .iter()
@@ -113,7 +113,7 @@ impl Link {
     }
 
     /// Counts a message that was overtaken while this fault held it.
-    pub fn count_overtaken(&mut self, fault: u64) {
+    pub(crate) fn count_overtaken(&mut self, fault: u64) {
         let rule = self.rules.iter_mut().find(|rule| rule.rule.fault == fault);
         if let Some(rule) = rule {
             rule.counts.overtaken += 1;
@@ -122,7 +122,7 @@ impl Link {
 
     /// Returns the next message's sequence number, and either its scheduled copies or the reason
     /// for dropping it.
-    pub fn schedule(&mut self, now_ns: u64) -> (u64, Result<Vec<Departure>, Dropped>) {
+    pub(crate) fn schedule(&mut self, now_ns: u64) -> (u64, Result<Vec<Departure>, Dropped>) {
         self.messages += 1;
         // Always draw, so that a fault does not shift the random stream for later messages.
         let is_lost = self.stream.below(1_000_000) < u64::from(self.conditions.loss_ppm);
@@ -194,7 +194,7 @@ impl Link {
     }
 
     /// Records a delivery. Returns true if a later message overtook this one.
-    pub fn delivered(&mut self, number: u64) -> bool {
+    pub(crate) fn delivered(&mut self, number: u64) -> bool {
         let was_overtaken = number < self.delivered_max;
         self.delivered_max = self.delivered_max.max(number);
         was_overtaken

@@ -9,11 +9,11 @@ use serde_json::{Map, Value as Json};
 use crate::exact::{self, Exact};
 
 /// The fields of a message's body.
-pub type Body = Map<String, Json>;
+pub(crate) type Body = Map<String, Json>;
 
 /// A protocol message.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Message {
+pub(crate) struct Message {
     /// An ID assigned by the router, unique in the run. Duplicates of a message share it.
     pub id: u64,
     /// The actual sender. It differs from `src` when a node forwards a message, as when a follower
@@ -29,7 +29,7 @@ pub struct Message {
 
 /// The error for a line that is not a valid message.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum Malformed {
+pub(crate) enum Malformed {
     /// It is not JSON.
     #[error("is not JSON: {0} (hint: logs belong on standard error)")]
     NotJson(String),
@@ -45,7 +45,7 @@ pub enum Malformed {
 
 impl Message {
     /// Creates a message whose sender is `src`.
-    pub fn new(src: Name, dest: Name, body: Body) -> Self {
+    pub(crate) fn new(src: Name, dest: Name, body: Body) -> Self {
         Message {
             id: 0,
             sender: src.clone(),
@@ -59,7 +59,7 @@ impl Message {
     ///
     /// # Errors
     /// Fails unless the line is a JSON object with a string `src`, a string `dest` and a `body`.
-    pub fn parse(line: &str) -> Result<Self, Malformed> {
+    pub(crate) fn parse(line: &str) -> Result<Self, Malformed> {
         let parts: BTreeMap<String, &RawValue> = serde_json::from_str(line).map_err(|error| {
             Malformed::NotJson(if error.is_data() {
                 "it is not an object".to_owned()
@@ -82,7 +82,7 @@ impl Message {
     }
 
     /// Serializes the message as a line, including the newline.
-    pub fn to_line(&self) -> String {
+    pub(crate) fn to_line(&self) -> String {
         let json = serde_json::json!({
             "id": self.id,
             "src": &*self.src,
@@ -93,17 +93,12 @@ impl Message {
     }
 
     /// Returns the body's `type`, or an empty string if it has none.
-    pub fn kind(&self) -> &str {
+    pub(crate) fn kind(&self) -> &str {
         self.body.get("type").and_then(Json::as_str).unwrap_or("")
     }
 
-    /// Returns the body's `msg_id`, if it is an integer.
-    pub fn msg_id(&self) -> Option<i64> {
-        self.body.get("msg_id").and_then(Json::as_i64)
-    }
-
     /// Returns the body's `in_reply_to`, if it is an integer.
-    pub fn in_reply_to(&self) -> Option<i64> {
+    pub(crate) fn in_reply_to(&self) -> Option<i64> {
         self.body.get("in_reply_to").and_then(Json::as_i64)
     }
 
@@ -113,18 +108,18 @@ impl Message {
     }
 
     /// Returns true if the sender or recipient is a client.
-    pub fn is_of_client(&self) -> bool {
+    pub(crate) fn is_of_client(&self) -> bool {
         is_client(&self.sender) || is_client(&self.dest)
     }
 }
 
 /// Whether this is the name of a client.
-pub fn is_client(name: &str) -> bool {
+pub(crate) fn is_client(name: &str) -> bool {
     name.starts_with('c')
 }
 
 /// Converts a JSON object to a body. Wraps any other value in a `value` field.
-pub fn body(json: Json) -> Body {
+pub(crate) fn body(json: Json) -> Body {
     match json {
         Json::Object(fields) => fields,
         other => Body::from_iter([("value".to_owned(), other)]),

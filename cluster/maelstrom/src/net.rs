@@ -202,7 +202,7 @@ impl Net {
     }
 
     /// Marks the run as failed. Only the first reason is kept.
-    pub fn fail(&self, why: String) {
+    pub(crate) fn fail(&self, why: String) {
         tracing::debug!(why, "the run fails");
         self.0.failure.get_or_init(|| why);
     }

@@ -288,7 +288,7 @@ impl Nodes {
     }
 
     /// Returns the node names in order.
-    pub fn names(&self) -> &[Name] {
+    pub(crate) fn names(&self) -> &[Name] {
         &self.spec.names
     }
 }

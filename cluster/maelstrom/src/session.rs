@@ -10,7 +10,7 @@ use crate::message::Body;
 use crate::net::Net;
 
 /// A client bound to one node. It is used until an operation has an unknown outcome.
-pub struct Session {
+pub(crate) struct Session {
     pub(crate) client: Client,
     node: Name,
     timeout_ms: u64,
@@ -18,7 +18,7 @@ pub struct Session {
 
 impl Session {
     /// Opens a session with a new client.
-    pub fn new(net: &Net, node: Name, timeout_ms: u64) -> Self {
+    pub(crate) fn new(net: &Net, node: Name, timeout_ms: u64) -> Self {
         Session {
             client: Client::new(net),
             node,
@@ -27,7 +27,7 @@ impl Session {
     }
 
     /// Returns the session's node.
-    pub fn node(&self) -> &Name {
+    pub(crate) fn node(&self) -> &Name {
         &self.node
     }
 

@@ -43,7 +43,7 @@ struct Counts {
 }
 
 impl Stats {
-    pub fn sent(&mut self, message: &Message) {
+    pub(crate) fn sent(&mut self, message: &Message) {
         self.counts(message).sent += 1;
         if message.is_of_client() {
             return;
@@ -60,23 +60,23 @@ impl Stats {
         }
     }
 
-    pub fn remark(&mut self, sort: Remark, text: String) {
+    pub(crate) fn remark(&mut self, sort: Remark, text: String) {
         self.remarks.entry(sort).or_insert((text, 0)).1 += 1;
     }
 
-    pub fn received(&mut self, message: &Message) {
+    pub(crate) fn received(&mut self, message: &Message) {
         self.counts(message).received += 1;
     }
 
-    pub fn dropped(&mut self, why: Dropped) {
+    pub(crate) fn dropped(&mut self, why: Dropped) {
         *self.dropped.entry(why).or_default() += 1;
     }
 
-    pub fn duplicated(&mut self, copies: u64) {
+    pub(crate) fn duplicated(&mut self, copies: u64) {
         self.duplicated += copies;
     }
 
-    pub fn overtaken(&mut self) {
+    pub(crate) fn overtaken(&mut self) {
         self.overtaken += 1;
     }
 
@@ -89,7 +89,7 @@ impl Stats {
 
     /// Returns the statistics as a history value. It has sent and received counts for clients,
     /// servers and both, and messages per operation as text with two decimals.
-    pub fn to_value(&self, operations: u64) -> Value {
+    pub(crate) fn to_value(&self, operations: u64) -> Value {
         let all = Counts {
             sent: self.servers.sent + self.clients.sent,
             received: self.servers.received + self.clients.received,

@@ -55,7 +55,7 @@ impl FromStr for Topology {
 
 impl Topology {
     /// Returns each node's neighbours, in node order.
-    pub fn neighbours(self, nodes: &[Name]) -> Vec<(Name, Vec<Name>)> {
+    pub(crate) fn neighbours(self, nodes: &[Name]) -> Vec<(Name, Vec<Name>)> {
         let count = nodes.len();
         let of = |node: usize| -> Vec<Name> {
             let others = (0..count).filter(|other| *other != node);

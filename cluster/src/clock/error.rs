@@ -39,7 +39,7 @@ pub(crate) enum ClockError {
 }
 
 impl ClockError {
-    pub fn stuck(pid: Pid, what: &'static str) -> Self {
+    pub(crate) fn stuck(pid: Pid, what: &'static str) -> Self {
         let limit_ms = LIMIT.as_millis();
         ClockError::Stuck {
             pid,
@@ -48,12 +48,12 @@ impl ClockError {
         }
     }
 
-    pub fn vdso(pid: Pid, problem: impl ToString) -> Self {
+    pub(crate) fn vdso(pid: Pid, problem: impl ToString) -> Self {
         let problem = problem.to_string();
         ClockError::Vdso { pid, problem }
     }
 
-    pub fn call(pid: Pid, action: &str, error: nix::errno::Errno) -> Self {
+    pub(crate) fn call(pid: Pid, action: &str, error: nix::errno::Errno) -> Self {
         if error == nix::errno::Errno::ESRCH {
             return ClockError::Ended(pid);
         }
@@ -61,7 +61,7 @@ impl ClockError {
         ClockError::Call { pid, call }
     }
 
-    pub fn io(pid: Pid, action: &str, error: &std::io::Error) -> Self {
+    pub(crate) fn io(pid: Pid, action: &str, error: &std::io::Error) -> Self {
         // The read hit end of file, so the address space is gone.
         let Some(errno) = error.raw_os_error() else {
             return ClockError::Ended(pid);

@@ -34,7 +34,7 @@ pub(super) struct Injection<'a> {
 
 impl<'a> Injection<'a> {
     /// Runs `act` with this stopped thread, then restores the thread even if `act` failed.
-    pub fn with<T>(
+    pub(crate) fn with<T>(
         session: &'a Session,
         thread: Pid,
         instruction: u64,
@@ -57,7 +57,7 @@ impl<'a> Injection<'a> {
     }
 
     /// Makes a system call. If it fails, the error names `action`.
-    pub fn system_call(
+    pub(crate) fn system_call(
         &self,
         action: &str,
         number: libc::c_long,
@@ -88,7 +88,7 @@ impl<'a> Injection<'a> {
 
     /// Calls a function with two arguments, on this stack, and returns its result. The process must
     /// have the payload in `mapping`.
-    pub fn call(
+    pub(crate) fn call(
         &self,
         function: u64,
         arguments: [u64; 2],
@@ -122,12 +122,12 @@ impl<'a> Injection<'a> {
     }
 
     /// The process that the thread belongs to.
-    pub fn pid(&self) -> Pid {
+    pub(crate) fn pid(&self) -> Pid {
         self.session.pid()
     }
 
     /// Writes to the process's writable memory.
-    pub fn write(&self, address: u64, bytes: &[u8]) -> Result<(), ClockError> {
+    pub(crate) fn write(&self, address: u64, bytes: &[u8]) -> Result<(), ClockError> {
         self.session
             .memory()
             .write_all_at(bytes, address)
@@ -135,7 +135,7 @@ impl<'a> Injection<'a> {
     }
 
     /// Writes to the process's read-only code. The length must be a multiple of 8.
-    pub fn write_code(&self, address: u64, code: &[u8]) -> Result<(), ClockError> {
+    pub(crate) fn write_code(&self, address: u64, code: &[u8]) -> Result<(), ClockError> {
         for (at, word) in (address..).step_by(8).zip(code.as_chunks().0) {
             ptrace::poke(self.thread, at, *word)
                 .map_err(|error| ClockError::call(self.session.pid(), "write code", error))?;

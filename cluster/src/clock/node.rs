@@ -49,28 +49,28 @@ pub(crate) struct Changed {
 
 impl NodeClocks {
     /// Returns whether no distortion is active.
-    pub fn is_undistorted(&self) -> bool {
+    pub(crate) fn is_undistorted(&self) -> bool {
         self.settings.is_undistorted()
     }
 
     /// Returns the node's uptime clocks, without distortions.
-    pub fn uptime(&self) -> Uptime {
+    pub(crate) fn uptime(&self) -> Uptime {
         self.settings.uptime()
     }
 
     /// Sets the uptime for the node's next start.
-    pub fn set_uptime(&mut self, uptime: Uptime) {
+    pub(crate) fn set_uptime(&mut self, uptime: Uptime) {
         self.settings.set_uptime(uptime);
     }
 
     /// Forgets all processes. Called when the node restarts.
-    pub fn forget_processes(&mut self) {
+    pub(crate) fn forget_processes(&mut self) {
         self.mappings.clear();
         self.current.clear();
     }
 
     /// Sets the distortions of a clock in every process that `processes` lists.
-    pub fn set(
+    pub(crate) fn set(
         &mut self,
         clock: Clock,
         distortions: &[(u64, Distortion)],
@@ -99,7 +99,7 @@ impl NodeClocks {
     }
 
     /// Applies the active distortions to processes that have started or called exec since.
-    pub fn patch_new_processes(
+    pub(crate) fn patch_new_processes(
         &mut self,
         processes: impl Fn() -> io::Result<Vec<Pid>>,
     ) -> io::Result<()> {
@@ -113,7 +113,7 @@ impl NodeClocks {
     }
 
     /// Returns the errors for new processes that could not be patched.
-    pub fn missed(&self) -> Vec<String> {
+    pub(crate) fn missed(&self) -> Vec<String> {
         self.missed.values().map(Error::to_string).collect()
     }
 

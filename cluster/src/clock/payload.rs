@@ -78,7 +78,7 @@ const PARAMS_AT: usize = offset_of!(Page, params);
 
 impl Page {
     /// Creates a page that records the functions' original bytes.
-    pub fn new(originals: [[u8; 16]; 3]) -> Self {
+    pub(crate) fn new(originals: [[u8; 16]; 3]) -> Self {
         Page {
             sequence: 0,
             generation: 0,
@@ -89,14 +89,14 @@ impl Page {
         }
     }
 
-    pub fn to_bytes(self) -> [u8; size_of::<Page>()] {
+    pub(crate) fn to_bytes(self) -> [u8; size_of::<Page>()] {
         // SAFETY: the struct consists of integers without padding (asserted below), so each of its
         // bytes is initialised, and an array of bytes has no alignment.
         unsafe { std::mem::transmute(self) }
     }
 
     /// Decodes a page. Returns `None` if the magic does not match.
-    pub fn from_bytes(bytes: [u8; size_of::<Page>()]) -> Option<Self> {
+    pub(crate) fn from_bytes(bytes: [u8; size_of::<Page>()]) -> Option<Self> {
         // SAFETY: every pattern of bytes is a value of each of the struct's integers, and it has no
         // padding (asserted below).
         let page: Page = unsafe { std::mem::transmute(bytes) };

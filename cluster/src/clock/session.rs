@@ -98,7 +98,7 @@ pub(super) fn memory(pid: Pid) -> Result<File, ClockError> {
 
 impl Session {
     /// Stops every thread of these processes, which share their memory.
-    pub fn begin(members: &[Pid]) -> Result<Self, ClockError> {
+    pub(crate) fn begin(members: &[Pid]) -> Result<Self, ClockError> {
         let first = members.first().copied().unwrap_or(Pid::from_raw(0));
         for pid in members {
             refuse_traced(*pid, *pid)?;
@@ -117,21 +117,21 @@ impl Session {
         Ok(session)
     }
 
-    pub fn pid(&self) -> Pid {
+    pub(crate) fn pid(&self) -> Pid {
         self.members[0]
     }
 
-    pub fn memory(&self) -> &File {
+    pub(crate) fn memory(&self) -> &File {
         &self.memory
     }
 
-    pub fn deadline(&self) -> Instant {
+    pub(crate) fn deadline(&self) -> Instant {
         self.deadline
     }
 
     /// Waits for a thread that can run injected calls. There may be none at first, for example
     /// while all threads are blocked in the kernel on disk I/O.
-    pub fn await_worker(&mut self) -> Result<Pid, ClockError> {
+    pub(crate) fn await_worker(&mut self) -> Result<Pid, ClockError> {
         let mut polls = 0;
         loop {
             if let Some(worker) = self.worker() {
@@ -207,7 +207,7 @@ impl Session {
 
     /// Runs threads until none would resume inside the code to be overwritten, either directly or
     /// on return from a signal handler.
-    pub fn clear(&mut self, is_inside: &dyn Fn(u64) -> bool) -> Result<(), ClockError> {
+    pub(crate) fn clear(&mut self, is_inside: &dyn Fn(u64) -> bool) -> Result<(), ClockError> {
         let mut release = RELEASE_MIN;
         while let Some((at, is_running_there)) = self.find_in(is_inside) {
             if Instant::now() > self.deadline {
@@ -269,7 +269,7 @@ impl Session {
     }
 
     /// Waits until a thread stops or exits, and returns its state.
-    pub fn await_state(&self, thread: Pid, deadline: Instant) -> Result<State, ClockError> {
+    pub(crate) fn await_state(&self, thread: Pid, deadline: Instant) -> Result<State, ClockError> {
         let mut polls = 0;
         loop {
             let state = ptrace::state(thread)
@@ -285,7 +285,7 @@ impl Session {
     }
 
     /// Resumes all threads. Returns how long the process was stopped.
-    pub fn end(self) -> Duration {
+    pub(crate) fn end(self) -> Duration {
         let began = self.began;
         drop(self);
         began.elapsed()

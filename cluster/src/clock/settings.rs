@@ -37,7 +37,7 @@ pub(super) struct ClockParams {
 
 impl ClockParams {
     /// The true time.
-    pub const TRUE: ClockParams = ClockParams {
+    pub(crate) const TRUE: ClockParams = ClockParams {
         real_base_ns: 0,
         fake_base_ns: 0,
         rate: RATE_ONE,
@@ -89,12 +89,12 @@ impl ClockSettings {
     }
 
     /// Returns the node's uptime clocks, without distortions.
-    pub fn uptime(&self) -> Uptime {
+    pub(crate) fn uptime(&self) -> Uptime {
         self.uptime
     }
 
     /// Changes the uptime of the node's simulated machine. Active distortions continue.
-    pub fn set_uptime(&mut self, uptime: Uptime) {
+    pub(crate) fn set_uptime(&mut self, uptime: Uptime) {
         let moved_ns = uptime.monotonic_ns.saturating_sub(self.uptime.monotonic_ns);
         for entry in &mut self.clocks[Clock::Monotonic as usize] {
             entry.since_ns = entry
@@ -105,7 +105,7 @@ impl ClockSettings {
     }
 
     /// Replaces the distortions of a clock. Those already active keep their start time.
-    pub fn set(&mut self, clock: Clock, distortions: &[(u64, Distortion)]) {
+    pub(crate) fn set(&mut self, clock: Clock, distortions: &[(u64, Distortion)]) {
         if self.is_clock_undistorted(Clock::Monotonic) {
             self.raw_lead_ns = lead_ns(ClockId::CLOCK_MONOTONIC_RAW);
             self.boot_lead_ns = lead_ns(ClockId::CLOCK_BOOTTIME);
@@ -124,17 +124,17 @@ impl ClockSettings {
     }
 
     /// Returns whether both clocks are undistorted.
-    pub fn is_undistorted(&self) -> bool {
+    pub(crate) fn is_undistorted(&self) -> bool {
         self.clocks.iter().all(Vec::is_empty)
     }
 
     /// Returns whether this clock is undistorted.
-    pub fn is_clock_undistorted(&self, clock: Clock) -> bool {
+    pub(crate) fn is_clock_undistorted(&self, clock: Clock) -> bool {
         self.clocks[clock as usize].is_empty()
     }
 
     /// Starts all pending distortions now.
-    pub fn begin(&mut self) {
+    pub(crate) fn begin(&mut self) {
         for clock in [Clock::Realtime, Clock::Monotonic] {
             let now_ns = self.true_time_ns(clock);
             for entry in &mut self.clocks[clock as usize] {

@@ -35,7 +35,7 @@ pub(super) struct Vdso {
 
 impl Vdso {
     /// Finds and parses the vDSO in a process's memory.
-    pub fn find(pid: Pid, memory: &File) -> Result<Self, ClockError> {
+    pub(crate) fn find(pid: Pid, memory: &File) -> Result<Self, ClockError> {
         let maps = scope::read(pid, "maps")
             .map_err(|error| ClockError::io(pid, "read the mappings", &error))?;
         if maps.is_empty() {
@@ -61,14 +61,14 @@ impl Vdso {
     }
 
     /// Returns whether a thread at `ip` would resume in the middle of the patched bytes.
-    pub fn is_overwritten(&self, ip: u64) -> bool {
+    pub(crate) fn is_overwritten(&self, ip: u64) -> bool {
         let within = |begin: &u64| ip > *begin && ip < begin + PATCH_BYTES as u64;
         self.functions.iter().any(within)
     }
 
     /// Returns whether `ip` is inside a time function, past its entry point. A thread there
     /// bypasses the patch and may still see the true time.
-    pub fn is_inside(&self, ip: u64) -> bool {
+    pub(crate) fn is_inside(&self, ip: u64) -> bool {
         let begins = self.functions.contains(&ip);
         !begins && self.code.iter().any(|part| part.contains(&ip))
     }

@@ -27,7 +27,7 @@ struct Running {
 
 impl ClockWatcher {
     /// Starts watching these nodes, unless the thread is already running.
-    pub fn watch(&self, nodes: &Arc<[Node]>) -> std::io::Result<()> {
+    pub(crate) fn watch(&self, nodes: &Arc<[Node]>) -> std::io::Result<()> {
         let mut running = self.0.lock();
         if running.is_some() {
             return Ok(());

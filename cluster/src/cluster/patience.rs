@@ -17,7 +17,7 @@ pub(super) struct Patience {
 }
 
 impl Patience {
-    pub fn new(begun: Instant, limits_ms: &RangeInclusive<u64>) -> Self {
+    pub(crate) fn new(begun: Instant, limits_ms: &RangeInclusive<u64>) -> Self {
         Patience {
             begun,
             deadline: begun + Duration::from_millis(*limits_ms.start()),
@@ -26,7 +26,7 @@ impl Patience {
     }
 
     /// Returns whether the wait is over. `is_busy` is asked only when the deadline is near.
-    pub fn is_over(&mut self, now: Instant, is_busy: impl FnOnce() -> bool) -> bool {
+    pub(crate) fn is_over(&mut self, now: Instant, is_busy: impl FnOnce() -> bool) -> bool {
         let extended = self.latest.min(now + IDLE_LIMIT);
         if extended > self.deadline && is_busy() {
             self.deadline = extended;
@@ -35,7 +35,7 @@ impl Patience {
     }
 
     /// Returns the limit as it has grown so far.
-    pub fn limit_ms(&self) -> u64 {
+    pub(crate) fn limit_ms(&self) -> u64 {
         u64::try_from((self.deadline - self.begun).as_millis()).unwrap_or(u64::MAX)
     }
 }

@@ -13,7 +13,6 @@ use crate::node::spec::NodeCommand;
 
 /// How a node is started after it was emptied, in place of what it was first given.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct Incarnation {
     /// Extra arguments of its program, for every later start.
     pub join_args: Vec<OsString>,

@@ -57,7 +57,7 @@ pub(super) const fn pattern(source: &'static str) -> Pattern {
 }
 
 impl Pattern {
-    pub fn regex(&self) -> &Regex {
+    pub(crate) fn regex(&self) -> &Regex {
         self.1.get_or_init(|| {
             let built = RegexBuilder::new(self.0)
                 .unicode(false)
@@ -67,7 +67,7 @@ impl Pattern {
         })
     }
 
-    pub fn is_in(&self, text: &str) -> bool {
+    pub(crate) fn is_in(&self, text: &str) -> bool {
         self.regex().is_match(text.as_bytes())
     }
 
@@ -260,7 +260,7 @@ pub(super) fn beginning_with(line: &str) -> impl Iterator<Item = usize> + use<> 
 
 impl Format {
     /// Reads a report. Also returns the text after its message and its last frame.
-    pub fn parse<'a>(&self, text: &'a str) -> Option<(Crash, Reach, &'a str)> {
+    pub(crate) fn parse<'a>(&self, text: &'a str) -> Option<(Crash, Reach, &'a str)> {
         let groups = self.message.regex().captures(text.as_bytes())?;
         let (mut message, mut message_end) = (self.label.to_owned(), 0);
         for group in groups.iter().skip(1).flatten() {
@@ -305,7 +305,7 @@ impl Format {
 
 impl Stack {
     /// Names the frames of one thread that are not the runtime's, in the order of the text.
-    pub fn own_frames(&self, text: &str) -> Vec<String> {
+    pub(crate) fn own_frames(&self, text: &str) -> Vec<String> {
         let frames = self.frames[0].regex().captures_iter(text.as_bytes());
         let own = frames.filter(|frame| !self.foreign.regex().is_match(&frame[0]));
         own.map(|frame| describe(&frame)).collect()

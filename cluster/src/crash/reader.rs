@@ -59,7 +59,6 @@ impl<T> Draft<T> {
 
 /// A report in a log.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Report<T = u64> {
     /// What it says.
     pub crash: Crash,

@@ -60,7 +60,7 @@ struct Listed {
 type StateGuard<'a> = MutexGuard<'a, State>;
 
 impl Adapter {
-    pub fn new(shared: Arc<Shared>, life: u64) -> Self {
+    pub(crate) fn new(shared: Arc<Shared>, life: u64) -> Self {
         Self {
             shared,
             life,

@@ -90,7 +90,7 @@ impl Files {
     }
 
     /// Notes that the last descriptor from one `open` of a file is closed.
-    pub fn note_close(&mut self, ino: Ino) {
+    pub(crate) fn note_close(&mut self, ino: Ino) {
         if (self.allocation(ino)).is_some_and(|file| std::mem::take(&mut file.is_flushed_at_close))
         {
             self.record(&Edit::Flush(ino), &[]);

@@ -14,7 +14,7 @@ use super::journal::Ino;
 use super::recording::{Edit, foreign};
 
 impl Files {
-    pub fn set_mode(&mut self, ino: Ino, mode: u32) -> Result<(), Errno> {
+    pub(crate) fn set_mode(&mut self, ino: Ino, mode: u32) -> Result<(), Errno> {
         let path = self.real_path(ino)?;
         fs::set_permissions(path, Permissions::from_mode(mode & 0o7777)).map_err(errno)?;
         self.record(&Edit::SetMode(ino, mode), &[]);
@@ -22,7 +22,12 @@ impl Files {
         Ok(())
     }
 
-    pub fn set_owner(&mut self, ino: Ino, uid: Option<u32>, gid: Option<u32>) -> Result<(), Errno> {
+    pub(crate) fn set_owner(
+        &mut self,
+        ino: Ino,
+        uid: Option<u32>,
+        gid: Option<u32>,
+    ) -> Result<(), Errno> {
         lchown(self.real_path(ino)?, uid, gid).map_err(errno)?;
         self.record(&Edit::SetOwner(ino, foreign(uid, gid)), &[]);
         self.note_inode_change(ino);
@@ -30,7 +35,11 @@ impl Files {
     }
 
     /// Sets the access and modification times.
-    pub fn set_times(&mut self, ino: Ino, times: [Option<SystemTime>; 2]) -> Result<(), Errno> {
+    pub(crate) fn set_times(
+        &mut self,
+        ino: Ino,
+        times: [Option<SystemTime>; 2],
+    ) -> Result<(), Errno> {
         let [read, written] = times.map(|time| match time {
             None => TimeSpec::UTIME_OMIT,
             Some(time) => match time.duration_since(UNIX_EPOCH) {

@@ -19,7 +19,7 @@ pub(super) struct Activity {
 
 impl Activity {
     /// Notes an operation on these paths. The last of them names its kind.
-    pub fn note(&mut self, operation: FileOperation, paths: &[String]) {
+    pub(crate) fn note(&mut self, operation: FileOperation, paths: &[String]) {
         for (access, has_occurred) in &mut self.awaited {
             *has_occurred |= selects(access, operation, paths).is_some();
         }
@@ -34,12 +34,12 @@ impl Activity {
     }
 
     /// Returns the counts, and begins anew.
-    pub fn take_census(&mut self) -> Census {
+    pub(crate) fn take_census(&mut self) -> Census {
         std::mem::take(&mut self.census)
     }
 
     /// Returns whether such an operation occurred since the previous call for it.
-    pub fn has_seen(&mut self, access: &FileAccess) -> bool {
+    pub(crate) fn has_seen(&mut self, access: &FileAccess) -> bool {
         self.awaited.insert(access.clone(), false) == Some(true)
     }
 }

@@ -19,12 +19,17 @@ use crate::trace::OrWarn;
 const HELD_BYTES_MAX: u64 = 256 << 20;
 
 impl Files {
-    pub fn read(&self, ino: Ino, offset: u64, length: usize) -> Result<Vec<u8>, Errno> {
+    pub(crate) fn read(&self, ino: Ino, offset: u64, length: usize) -> Result<Vec<u8>, Errno> {
         self.with_file(ino, |file| read_sparse(file, offset, length))
     }
 
     /// Reads past the page cache, as with O_DIRECT. That does not see what a failed fsync has stranded.
-    pub fn read_direct(&self, ino: Ino, offset: u64, length: usize) -> Result<Vec<u8>, Errno> {
+    pub(crate) fn read_direct(
+        &self,
+        ino: Ino,
+        offset: u64,
+        length: usize,
+    ) -> Result<Vec<u8>, Errno> {
         let mut bytes = self.read(ino, offset, length)?;
         if let Some(unsynced) = self.unsynced.get(&ino) {
             unsynced.hide_stranded(offset, &mut bytes);
@@ -33,7 +38,7 @@ impl Files {
     }
 
     /// Writes all of `bytes` or fails.
-    pub fn write(
+    pub(crate) fn write(
         &mut self,
         ino: Ino,
         offset: u64,
@@ -56,7 +61,7 @@ impl Files {
     }
 
     /// Shrinks a file or extends it with zeros.
-    pub fn truncate(&mut self, ino: Ino, new_size: u64) -> Result<(), Errno> {
+    pub(crate) fn truncate(&mut self, ino: Ino, new_size: u64) -> Result<(), Errno> {
         let size = self.size(ino)?;
         self.note_truncation(ino, size, new_size);
         // Even a truncation that changes nothing makes the last page dirty, which may save it.
@@ -82,7 +87,13 @@ impl Files {
     }
 
     /// Implements the modes of fallocate(2) that need no control over extents.
-    pub fn allocate(&mut self, ino: Ino, offset: u64, length: u64, mode: i32) -> Result<(), Errno> {
+    pub(crate) fn allocate(
+        &mut self,
+        ino: Ino,
+        offset: u64,
+        length: u64,
+        mode: i32,
+    ) -> Result<(), Errno> {
         let flags = FallocateFlags::from_bits(mode).ok_or(Errno::EOPNOTSUPP)?;
         let keeps_size = flags.contains(FallocateFlags::FALLOC_FL_KEEP_SIZE);
         let clears = flags.intersects(
@@ -132,11 +143,11 @@ impl Files {
     }
 
     /// Overwrites bytes of a file without recording an unsynced write.
-    pub fn overwrite(&self, ino: Ino, offset: u64, bytes: &[u8]) -> Result<(), Errno> {
+    pub(crate) fn overwrite(&self, ino: Ino, offset: u64, bytes: &[u8]) -> Result<(), Errno> {
         self.with_file(ino, |file| file.write_all_at(bytes, offset))
     }
 
-    pub fn size(&self, ino: Ino) -> Result<u64, Errno> {
+    pub(crate) fn size(&self, ino: Ino) -> Result<u64, Errno> {
         Ok(self.attributes(ino)?.metadata.len())
     }
 

@@ -104,7 +104,6 @@ pub(super) fn harm(files: &mut Files, harm: &Harm) -> io::Result<Value> {
             )]));
         }
         Harm::Restore { fault } => done = restore(&data, &copy_of(fault))?,
-        _ => return Err(io::ErrorKind::Unsupported.into()),
     }
     // Whatever the node had not synced has reached the disk by now.
     files.reload()?;

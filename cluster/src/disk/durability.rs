@@ -38,7 +38,7 @@ pub(super) enum Extent {
 
 impl Extent {
     /// Returns what an fsync or fdatasync covers. `written` is set if it completes a synchronous write.
-    pub fn of(ino: Ino, written: Option<Range<u64>>, is_data_only: bool) -> Self {
+    pub(crate) fn of(ino: Ino, written: Option<Range<u64>>, is_data_only: bool) -> Self {
         let Range { start, end } = written.unwrap_or(0..u64::MAX);
         Extent::Part {
             ino,
@@ -51,7 +51,7 @@ impl Extent {
 
 impl Files {
     /// Makes a part of the disk durable, except for what a failed sync has stranded.
-    pub fn sync_extent(&mut self, extent: Extent) -> Result<(), Errno> {
+    pub(crate) fn sync_extent(&mut self, extent: Extent) -> Result<(), Errno> {
         self.record(&Edit::Sync(extent), &[]);
         self.synced_after = self.changes;
         match extent {
@@ -73,7 +73,7 @@ impl Files {
     }
 
     /// Makes a file's writes durable, or a directory's entries.
-    pub fn sync(&mut self, ino: Ino) -> Result<(), Errno> {
+    pub(crate) fn sync(&mut self, ino: Ino) -> Result<(), Errno> {
         if self.tree.kind(ino)? != FileKind::Directory {
             return self.sync_part(ino, 0..u64::MAX, true);
         }
@@ -152,7 +152,7 @@ impl Files {
     }
 
     /// Notes that a file is written now. ext4 changes its inode for that at most once in each tick.
-    pub fn update_modification_time(&mut self, ino: Ino) {
+    pub(crate) fn update_modification_time(&mut self, ino: Ino) {
         if self.model == DiskModel::Ext4 {
             let now = SystemTime::now().duration_since(UNIX_EPOCH);
             let tick = now.unwrap_or_default().as_millis() / TICK_MS;
@@ -183,7 +183,7 @@ impl Files {
     }
 
     /// Returns the files and folders that a sync covers. The one that stands for it comes last.
-    pub fn covered(&self, extent: Extent) -> Vec<Ino> {
+    pub(crate) fn covered(&self, extent: Extent) -> Vec<Ino> {
         match extent {
             Extent::One(ino) | Extent::Part { ino, .. } => vec![ino],
             Extent::Disk => {
@@ -194,7 +194,7 @@ impl Files {
     }
 
     /// Makes everything durable.
-    pub fn sync_all(&mut self) {
+    pub(crate) fn sync_all(&mut self) {
         self.record(&Edit::Settle(self.model), &[]);
         self.unsynced.clear();
         self.held_bytes = 0;
@@ -203,12 +203,12 @@ impl Files {
     }
 
     /// Returns whether a power failure would lose anything.
-    pub fn has_unsynced(&self) -> bool {
+    pub(crate) fn has_unsynced(&self) -> bool {
         self.unsynced.values().any(|it| !it.is_empty()) || self.journal.len() > 0
     }
 
     /// Records a failed fsync. A later fsync writes only the pages that change again.
-    pub fn fail_sync(&mut self, ino: Ino) {
+    pub(crate) fn fail_sync(&mut self, ino: Ino) {
         self.record(&Edit::FailSync(ino), &[]);
         self.note_writeback(ino, &(0..u64::MAX));
         if let Some(unsynced) = self.unsynced.get_mut(&ino) {

@@ -90,7 +90,7 @@ struct Opened {
 impl Files {
     /// Loads `data` and treats it as durable. `kept` names a sibling folder on the same file system.
     /// It gets a number if the name is taken.
-    pub fn load(data: &Path, kept: &Path) -> io::Result<Self> {
+    pub(crate) fn load(data: &Path, kept: &Path) -> io::Result<Self> {
         fs::create_dir_all(data)?;
         let kept = crate::files::create_unique(kept, |path| fs::create_dir(path))?;
         Ok(Self {
@@ -116,7 +116,7 @@ impl Files {
     }
 
     /// Forgets all unsynced changes, and loads the folder again. No file may be open.
-    pub fn reload(&mut self) -> io::Result<()> {
+    pub(crate) fn reload(&mut self) -> io::Result<()> {
         match fs::remove_dir_all(&self.kept) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
             _ => {}
@@ -129,7 +129,7 @@ impl Files {
     }
 
     /// Returns a file's path on the real disk.
-    pub fn real_path(&self, ino: Ino) -> Result<PathBuf, Errno> {
+    pub(crate) fn real_path(&self, ino: Ino) -> Result<PathBuf, Errno> {
         let (top, path) = self.tree.path(ino)?;
         let top = if top == KEPT { &self.kept } else { &self.data };
         // Joining an empty path would add a trailing slash.
@@ -145,7 +145,7 @@ impl Files {
     }
 
     /// Returns a file's path relative to the data folder (`.`), for patterns and evidence.
-    pub fn visible_path(&self, ino: Ino) -> String {
+    pub(crate) fn visible_path(&self, ino: Ino) -> String {
         match self.tree.path(ino) {
             Ok((_, path)) if path.as_os_str().is_empty() => ".".into(),
             _ if self.unnamed.contains_key(&ino) => UNNAMED.into(),
@@ -160,14 +160,14 @@ impl Files {
     }
 
     /// Like `visible_path`, for a name that may not exist yet.
-    pub fn visible_name(&self, dir: Ino, name: &OsStr) -> String {
+    pub(crate) fn visible_name(&self, dir: Ino, name: &OsStr) -> String {
         match (&*self.visible_path(dir), name.to_string_lossy()) {
             (".", name) => name.into_owned(),
             (dir, name) => format!("{dir}/{name}"),
         }
     }
 
-    pub fn attributes(&self, ino: Ino) -> Result<Attributes, Errno> {
+    pub(crate) fn attributes(&self, ino: Ino) -> Result<Attributes, Errno> {
         let metadata = match self.open.get(&ino) {
             Some(opened) => opened.file.metadata(),
             None => fs::symlink_metadata(self.real_path(ino)?),
@@ -185,7 +185,7 @@ impl Files {
         })
     }
 
-    pub fn lookup(&mut self, dir: Ino, name: &OsStr) -> Result<Attributes, Errno> {
+    pub(crate) fn lookup(&mut self, dir: Ino, name: &OsStr) -> Result<Attributes, Errno> {
         let ino = self.tree.child(dir, name)?;
         self.record_lookup(ino)
     }
@@ -197,18 +197,23 @@ impl Files {
         Ok(attributes)
     }
 
-    pub fn forget(&mut self, ino: Ino, lookups: u64) {
+    pub(crate) fn forget(&mut self, ino: Ino, lookups: u64) {
         self.tree.forgotten(ino, lookups);
         self.drop_if_unreachable(ino);
     }
 
     /// Makes a regular file.
-    pub fn create(&mut self, dir: Ino, name: &OsStr, owner: Owner) -> Result<Attributes, Errno> {
+    pub(crate) fn create(
+        &mut self,
+        dir: Ino,
+        name: &OsStr,
+        owner: Owner,
+    ) -> Result<Attributes, Errno> {
         self.make(dir, name, FileKind::Regular, owner, create_real)
     }
 
     /// Makes a regular file that no folder lists. No crash leaves it behind until it is linked.
-    pub fn create_unnamed(&mut self, dir: Ino, owner: Owner) -> Result<Attributes, Errno> {
+    pub(crate) fn create_unnamed(&mut self, dir: Ino, owner: Owner) -> Result<Attributes, Errno> {
         let (kept, folder) = (self.kept_name(), self.real_path(dir)?);
         let path = self.kept_path(&kept);
         create_real(&path).map_err(errno)?;
@@ -228,7 +233,7 @@ impl Files {
         }
     }
 
-    pub fn make_folder(
+    pub(crate) fn make_folder(
         &mut self,
         dir: Ino,
         name: &OsStr,
@@ -240,7 +245,12 @@ impl Files {
     }
 
     /// Makes a pipe or a socket.
-    pub fn make_node(&mut self, dir: Ino, name: &OsStr, owner: Owner) -> Result<Attributes, Errno> {
+    pub(crate) fn make_node(
+        &mut self,
+        dir: Ino,
+        name: &OsStr,
+        owner: Owner,
+    ) -> Result<Attributes, Errno> {
         let kind = SFlag::from_bits_truncate(owner.mode & SFlag::S_IFMT.bits());
         let file_kind = match kind {
             SFlag::S_IFREG => return self.create(dir, name, owner),
@@ -253,7 +263,7 @@ impl Files {
         })
     }
 
-    pub fn make_symlink(
+    pub(crate) fn make_symlink(
         &mut self,
         dir: Ino,
         name: &OsStr,
@@ -289,7 +299,7 @@ impl Files {
     }
 
     /// Creates a hard link.
-    pub fn link(&mut self, ino: Ino, dir: Ino, name: &OsStr) -> Result<Attributes, Errno> {
+    pub(crate) fn link(&mut self, ino: Ino, dir: Ino, name: &OsStr) -> Result<Attributes, Errno> {
         let to = self.real_name(dir, name)?;
         fs::hard_link(self.real_path(ino)?, to).map_err(errno)?;
         self.tree.add((dir, name.into()), ino);
@@ -303,7 +313,7 @@ impl Files {
     }
 
     /// Removes a name of a non-directory.
-    pub fn unlink(&mut self, dir: Ino, name: &OsStr) -> Result<(), Errno> {
+    pub(crate) fn unlink(&mut self, dir: Ino, name: &OsStr) -> Result<(), Errno> {
         let ino = self.tree.child(dir, name)?;
         if self.tree.kind(ino)? == FileKind::Directory {
             return Err(Errno::EISDIR);
@@ -313,7 +323,7 @@ impl Files {
     }
 
     /// Removes an empty directory.
-    pub fn remove_folder(&mut self, dir: Ino, name: &OsStr) -> Result<(), Errno> {
+    pub(crate) fn remove_folder(&mut self, dir: Ino, name: &OsStr) -> Result<(), Errno> {
         let ino = self.tree.child(dir, name)?;
         if self.tree.kind(ino)? != FileKind::Directory {
             return Err(Errno::ENOTDIR);
@@ -337,7 +347,7 @@ impl Files {
     }
 
     /// Renames a file. Replaces an existing target if `may_replace` is set.
-    pub fn rename(
+    pub(crate) fn rename(
         &mut self,
         (dir, name): (Ino, &OsStr),
         (new_dir, new_name): (Ino, &OsStr),
@@ -466,7 +476,7 @@ impl Files {
         }
     }
 
-    pub fn open(&mut self, ino: Ino) -> Result<(), Errno> {
+    pub(crate) fn open(&mut self, ino: Ino) -> Result<(), Errno> {
         if let Some(opened) = self.open.get_mut(&ino) {
             opened.count += 1;
             return Ok(());
@@ -476,7 +486,7 @@ impl Files {
         Ok(())
     }
 
-    pub fn release(&mut self, ino: Ino) {
+    pub(crate) fn release(&mut self, ino: Ino) {
         if let Some(opened) = self.open.get_mut(&ino) {
             opened.count -= 1;
             if opened.count == 0 {
@@ -488,7 +498,7 @@ impl Files {
     }
 
     /// Closes all open files and resets the kernel's lookup counts.
-    pub fn reset_handles(&mut self) {
+    pub(crate) fn reset_handles(&mut self) {
         self.open.clear();
         for ino in Vec::from_iter(self.unnamed.keys().copied()) {
             self.discard_if_unnamed(ino);
@@ -511,12 +521,12 @@ impl Files {
         .map_err(errno)
     }
 
-    pub fn target_of(&self, ino: Ino) -> Result<PathBuf, Errno> {
+    pub(crate) fn target_of(&self, ino: Ino) -> Result<PathBuf, Errno> {
         fs::read_link(self.real_path(ino)?).map_err(errno)
     }
 
     /// Makes all directory changes durable and removes the `kept` folder if it is empty.
-    pub fn close(&mut self) {
+    pub(crate) fn close(&mut self) {
         self.reset_handles();
         self.sync_names();
         let _ = fs::remove_dir(&self.kept);

@@ -21,14 +21,14 @@ pub(super) struct Gaps {
 }
 
 impl Gaps {
-    pub fn new(log_dir: &Path) -> Self {
+    pub(crate) fn new(log_dir: &Path) -> Self {
         Gaps {
             log: log_dir.join(DISK_GAPS_LOG),
             met: BTreeSet::new(),
         }
     }
 
-    pub fn note(&mut self, gap: DiskGap) {
+    pub(crate) fn note(&mut self, gap: DiskGap) {
         if self.met.insert(gap) {
             self.append(gap).or_warn("record a gap of the disk");
         }

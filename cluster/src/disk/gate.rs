@@ -70,7 +70,7 @@ pub(super) struct Held {
 
 impl Shared {
     /// Waits up to `limit` while the condition holds, then returns the locked state.
-    pub fn wait_while(
+    pub(crate) fn wait_while(
         &self,
         holds: impl FnMut(&mut State) -> bool,
         limit: Duration,
@@ -81,7 +81,7 @@ impl Shared {
     }
 
     /// Waits at the gate, then returns the locked state for a request of this life.
-    pub fn enter(&self, life: u64) -> Result<MutexGuard<'_, State>, Errno> {
+    pub(crate) fn enter(&self, life: u64) -> Result<MutexGuard<'_, State>, Errno> {
         let mut state = self.state.lock();
         if state.life == life && state.fire_if_armed() {
             self.changed.notify_all();
@@ -98,7 +98,7 @@ impl Shared {
 
     /// Crashes the node for a fault on this file. Closes the gate, requests the kill, and waits
     /// until the request may fail.
-    pub fn crash(
+    pub(crate) fn crash(
         &self,
         mut state: MutexGuard<'_, State>,
         life: u64,
@@ -122,7 +122,7 @@ impl Shared {
     }
 
     /// Handles the kernel's release of an open file.
-    pub fn release(&self, life: u64, ino: Ino) {
+    pub(crate) fn release(&self, life: u64, ino: Ino) {
         let mut state = self.state.lock();
         if state.is_life(life) {
             // The kernel also closes the files of a node that has lost its power.
@@ -138,7 +138,7 @@ impl Shared {
     }
 
     /// Replies to delayed fsyncs when they are due. They take effect only then.
-    pub fn answer_held(&self) {
+    pub(crate) fn answer_held(&self) {
         let mut state = self.state.lock();
         while !state.is_closed {
             let now = Instant::now();
@@ -163,7 +163,7 @@ impl Shared {
     }
 
     /// Answers an fsync later.
-    pub fn hold(
+    pub(crate) fn hold(
         &self,
         mut state: MutexGuard<'_, State>,
         (delay_ms, fault): (u64, u64),
@@ -183,13 +183,13 @@ impl Shared {
 
 impl State {
     /// Notes an operation on these paths, and returns what the active faults do to it.
-    pub fn meet(&mut self, operation: FileOperation, paths: &[String]) -> RuleEffect {
+    pub(crate) fn meet(&mut self, operation: FileOperation, paths: &[String]) -> RuleEffect {
         self.activity.note(operation, paths);
         self.rules.rule(operation, paths)
     }
 
     /// Makes a part of the disk durable. With `lies`, only reports success.
-    pub fn sync(&mut self, extent: Extent, lies: bool) -> Result<(), Errno> {
+    pub(crate) fn sync(&mut self, extent: Extent, lies: bool) -> Result<(), Errno> {
         if lies {
             Ok(())
         } else {
@@ -198,7 +198,7 @@ impl State {
     }
 
     /// Triggers an armed power loss if there are unsynced changes. Returns whether it did.
-    pub fn fire_if_armed(&mut self) -> bool {
+    pub(crate) fn fire_if_armed(&mut self) -> bool {
         let fires = self.is_armed && self.crash.is_none() && self.files.has_unsynced();
         if fires {
             self.is_armed = false;
@@ -212,21 +212,21 @@ impl State {
     }
 
     /// Returns whether `life` is the node's current life.
-    pub fn is_life(&self, life: u64) -> bool {
+    pub(crate) fn is_life(&self, life: u64) -> bool {
         self.life == life
     }
 
     /// Whether this life of the node still has power, even if a crash point is killing it.
-    pub fn has_power(&self, life: u64) -> bool {
+    pub(crate) fn has_power(&self, life: u64) -> bool {
         self.is_life(life) && self.crash.is_none_or(|crash| crash.what == Crash::Kill)
     }
 
-    pub fn begin_life(&mut self) {
+    pub(crate) fn begin_life(&mut self) {
         self.end_life();
         self.is_dying = false;
     }
 
-    pub fn end_life(&mut self) {
+    pub(crate) fn end_life(&mut self) {
         self.life += 1;
         self.open_files = 0;
         self.notifier = None;

@@ -66,7 +66,7 @@ impl Change {
     }
 
     /// Returns the file or directory whose name it changed.
-    pub fn ino(&self) -> Ino {
+    pub(crate) fn ino(&self) -> Ino {
         match self {
             Change::Added { ino, .. }
             | Change::Removed { ino, .. }
@@ -75,7 +75,7 @@ impl Change {
     }
 
     /// Returns the name of the file kept to undo this change, if any.
-    pub fn kept(&self) -> Option<&OsString> {
+    pub(crate) fn kept(&self) -> Option<&OsString> {
         match self {
             Change::Added { .. } => None,
             Change::Removed { kept, .. } => Some(kept),
@@ -101,7 +101,13 @@ struct Pending {
 }
 
 impl Journal {
-    pub fn push(&mut self, number: u64, change: Change, is_of_directory: bool, is_barrier: bool) {
+    pub(crate) fn push(
+        &mut self,
+        number: u64,
+        change: Change,
+        is_of_directory: bool,
+        is_barrier: bool,
+    ) {
         self.changes.push(Pending {
             number,
             change,
@@ -110,21 +116,21 @@ impl Journal {
         });
     }
 
-    pub fn numbers(&self) -> impl Iterator<Item = u64> {
+    pub(crate) fn numbers(&self) -> impl Iterator<Item = u64> {
         self.changes.iter().map(|pending| pending.number)
     }
 
-    pub fn get(&self, number: u64) -> Option<&Change> {
+    pub(crate) fn get(&self, number: u64) -> Option<&Change> {
         let place = (self.changes).binary_search_by_key(&number, |pending| pending.number);
         Some(&self.changes[place.ok()?].change)
     }
 
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.changes.len()
     }
 
     /// Records a successful directory fsync. Returns the changes that became durable, in order.
-    pub fn commit(&mut self, dir: Ino) -> Vec<Change> {
+    pub(crate) fn commit(&mut self, dir: Ino) -> Vec<Change> {
         let whole = self
             .changes
             .iter()
@@ -139,7 +145,7 @@ impl Journal {
     }
 
     /// Makes a file's name durable, and all earlier changes with it. Returns those, in order.
-    pub fn commit_name(&mut self, file: Ino) -> Vec<Change> {
+    pub(crate) fn commit_name(&mut self, file: Ino) -> Vec<Change> {
         let names_it = |pending: &Pending| match pending.change {
             Change::Added { ino, .. } | Change::Renamed { ino, .. } => ino == file,
             Change::Removed { .. } => false,
@@ -156,20 +162,20 @@ impl Journal {
     }
 
     /// Removes and returns the changes up to this number, in order, to be committed or undone.
-    pub fn take_up_to(&mut self, number: u64) -> Vec<Change> {
+    pub(crate) fn take_up_to(&mut self, number: u64) -> Vec<Change> {
         let count = (self.changes).partition_point(|pending| pending.number <= number);
         let taken = self.changes.drain(..count);
         taken.map(|pending| pending.change).collect()
     }
 
     /// Makes all changes durable that are not lost. Returns them, in order.
-    pub fn commit_all_but(&mut self, lost: &Lost) -> Vec<Change> {
+    pub(crate) fn commit_all_but(&mut self, lost: &Lost) -> Vec<Change> {
         let kept = (self.changes).extract_if(.., |pending| !lost.contains_key(&pending.number));
         kept.map(|pending| pending.change).collect()
     }
 
     /// Takes each change out of `lost` that a later one needs which is not lost.
-    pub fn keep_needed(&self, lost: &mut Lost) {
+    pub(crate) fn keep_needed(&self, lost: &mut Lost) {
         let (mut names, mut moved, mut needs_all) = (BTreeSet::new(), BTreeSet::new(), false);
         for pending in self.changes.iter().rev() {
             let change = &pending.change;

@@ -19,7 +19,7 @@ const LISTED_MAX: usize = 16;
 
 impl Files {
     /// Lets a file's name survive, as if the journal had been written just after it got that name.
-    pub fn keep_name(&mut self, ino: Ino) {
+    pub(crate) fn keep_name(&mut self, ino: Ino) {
         self.record(&Edit::KeepName(ino), &[]);
         let durable = self.journal.commit_name(ino);
         self.made_durable(durable);
@@ -27,7 +27,7 @@ impl Files {
 
     /// Reverts the folder to its state after a power failure. The file in `torn` keeps part of its
     /// unsynced writes.
-    pub fn lose_unsynced(&mut self, torn: Option<(Ino, Torn)>) -> Result<Losses, Errno> {
+    pub(crate) fn lose_unsynced(&mut self, torn: Option<(Ino, Torn)>) -> Result<Losses, Errno> {
         self.record(&Edit::LosePower(torn), &[]);
         if torn.is_some() && self.model == DiskModel::Ext4 {
             // The file may get longer, and ext4 commits that after all earlier entries of its journal.

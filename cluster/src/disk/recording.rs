@@ -111,7 +111,7 @@ impl Recorder {
 
 impl Files {
     /// Makes the present content durable, and records it and all later changes. Times count from `origin`.
-    pub fn begin_recording(&mut self, log: &Path, origin: Instant) -> io::Result<()> {
+    pub(crate) fn begin_recording(&mut self, log: &Path, origin: Instant) -> io::Result<()> {
         self.recorder = None;
         self.sync_all();
         let mut recorder = Recorder {
@@ -221,11 +221,11 @@ impl Files {
 pub(super) struct Records(BufReader<File>);
 
 impl Records {
-    pub fn open(log: &Path) -> io::Result<Self> {
+    pub(crate) fn open(log: &Path) -> io::Result<Self> {
         Ok(Records(BufReader::new(File::open(log)?)))
     }
 
-    pub fn read(&mut self) -> io::Result<Record> {
+    pub(crate) fn read(&mut self) -> io::Result<Record> {
         let mut line = String::new();
         if self.0.read_line(&mut line)? == 0 {
             return Err(io::Error::other("the recording has no end"));

@@ -67,7 +67,7 @@ struct Later {
 
 impl Files {
     /// Reverts the folder to its state after a power failure that loses only the selected changes.
-    pub fn lose_selected(&mut self, selection: &Selection) -> Result<Losses, Errno> {
+    pub(crate) fn lose_selected(&mut self, selection: &Selection) -> Result<Losses, Errno> {
         let reordered = self.keep_unselected(selection);
         let mut losses = self.lose_unsynced(None)?;
         losses.reordered = reordered;

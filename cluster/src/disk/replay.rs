@@ -28,7 +28,7 @@ pub(super) struct Replay {
 }
 
 impl Replay {
-    pub fn new(data: &Path) -> io::Result<Self> {
+    pub(crate) fn new(data: &Path) -> io::Result<Self> {
         Ok(Replay {
             files: Files::load(data, &data.with_extension("replayed"))?,
             inos: HashMap::from([(ROOT, ROOT)]),
@@ -37,11 +37,11 @@ impl Replay {
     }
 
     /// A file that had no name when the recording began gets a number that no file has.
-    pub fn ino(&self, recorded: Ino) -> Ino {
+    pub(crate) fn ino(&self, recorded: Ino) -> Ino {
         self.inos.get(&recorded).copied().unwrap_or(Ino::MAX)
     }
 
-    pub fn name<'a>(&self, (dir, name): &'a Name) -> (Ino, &'a OsStr) {
+    pub(crate) fn name<'a>(&self, (dir, name): &'a Name) -> (Ino, &'a OsStr) {
         (self.ino(*dir), name)
     }
 
@@ -52,7 +52,7 @@ impl Replay {
         extent
     }
 
-    pub fn apply(&mut self, record: &Record) -> Result<(), Errno> {
+    pub(crate) fn apply(&mut self, record: &Record) -> Result<(), Errno> {
         match self.try_apply(&record.edit, &record.bytes) {
             // The node kept a removed file open. No crash brings that back.
             Err(Errno::ESTALE) => Ok(()),
@@ -136,7 +136,7 @@ impl Replay {
     }
 
     /// Gives each file the mode that the node gave it. No edit can be applied afterwards.
-    pub fn restore_modes(&mut self) -> Result<(), Errno> {
+    pub(crate) fn restore_modes(&mut self) -> Result<(), Errno> {
         self.files.close();
         let modes = self.modes.drain();
         let named =

@@ -56,7 +56,7 @@ pub(super) struct RuleEffect {
 
 impl Rules {
     /// Activates a fault's rule, replacing its previous rule.
-    pub fn impose(&mut self, fault: u64, rule: DiskRule) {
+    pub(crate) fn impose(&mut self, fault: u64, rule: DiskRule) {
         self.lift(fault);
         self.0.push(Imposed {
             fault,
@@ -71,7 +71,7 @@ impl Rules {
     }
 
     /// Removes a fault and returns its evidence.
-    pub fn lift(&mut self, fault: u64) -> Value {
+    pub(crate) fn lift(&mut self, fault: u64) -> Value {
         let at = self.0.iter().position(|imposed| imposed.fault == fault);
         let imposed = at.map(|at| self.0.remove(at));
         let hits = imposed.as_ref().map_or(0, |imposed| imposed.hits);
@@ -94,19 +94,19 @@ impl Rules {
     }
 
     /// Records the evidence of the crash that a fault triggered.
-    pub fn crashed(&mut self, fault: u64, what: Value) {
+    pub(crate) fn crashed(&mut self, fault: u64, what: Value) {
         if let Some(imposed) = self.0.iter_mut().find(|imposed| imposed.fault == fault) {
             imposed.crash = Some(what);
         }
     }
 
     /// Returns whether a fault's rule has changed an operation.
-    pub fn has_hit(&self, fault: u64) -> bool {
+    pub(crate) fn has_hit(&self, fault: u64) -> bool {
         self.0.iter().any(|it| it.fault == fault && it.hits > 0)
     }
 
     /// Matches an operation on these paths against the rules and returns their effect.
-    pub fn rule(&mut self, operation: FileOperation, paths: &[String]) -> RuleEffect {
+    pub(crate) fn rule(&mut self, operation: FileOperation, paths: &[String]) -> RuleEffect {
         let mut effect = RuleEffect::default();
         let Some(last) = paths.last() else {
             return effect;
@@ -161,13 +161,13 @@ impl Rules {
     }
 
     /// Returns whether the disk is full, and if so counts a hit on `path`.
-    pub fn refuse_growth(&mut self, path: &str) -> bool {
+    pub(crate) fn refuse_growth(&mut self, path: &str) -> bool {
         let full = self.0.iter_mut().find(|it| it.rule == DiskRule::Full);
         full.map(|imposed| imposed.hit(true, path)).is_some()
     }
 
     /// Returns whether the disk is full, without counting a hit.
-    pub fn is_full(&self) -> bool {
+    pub(crate) fn is_full(&self) -> bool {
         self.0.iter().any(|imposed| imposed.rule == DiskRule::Full)
     }
 }

@@ -89,7 +89,7 @@ pub(crate) fn use_in_trial(mount: OwnedFd, place: &Path) -> Result<(), SystemCal
 impl NodeDisk {
     /// Opens the disk for a data folder, whose current content is durable. `kept` is a sibling
     /// folder for removed files. `crashed` gets a message when a fault needs the node killed.
-    pub fn open(
+    pub(crate) fn open(
         data: &Path,
         kept: &Path,
         log_dir: &Path,
@@ -126,28 +126,28 @@ impl NodeDisk {
     }
 
     /// Makes directory changes durable now, and follows this model from then on.
-    pub fn set_model(&self, model: DiskModel) {
+    pub(crate) fn set_model(&self, model: DiskModel) {
         let files = &mut self.shared.state.lock().files;
         files.model = model;
         files.sync_names();
     }
 
     /// Makes everything written so far durable.
-    pub fn sync_all(&self) {
+    pub(crate) fn sync_all(&self) {
         self.shared.state.lock().files.sync_all();
     }
 
     /// Records the folder's content, and all that happens to it from now on.
-    pub fn begin_recording(&self, log: &Path, origin: Instant) -> io::Result<()> {
+    pub(crate) fn begin_recording(&self, log: &Path, origin: Instant) -> io::Result<()> {
         self.shared.state.lock().files.begin_recording(log, origin)
     }
 
-    pub fn end_recording(&self) {
+    pub(crate) fn end_recording(&self) {
         self.shared.state.lock().files.cut_recording();
     }
 
     /// Changes the real folder of a node that is down. What it holds afterwards is durable.
-    pub fn rewrite(&self, change: impl FnOnce() -> io::Result<()>) -> io::Result<()> {
+    pub(crate) fn rewrite(&self, change: impl FnOnce() -> io::Result<()>) -> io::Result<()> {
         let files = &mut self.shared.state.lock().files;
         files.cut_recording();
         let changed = change();
@@ -156,7 +156,7 @@ impl NodeDisk {
 
     /// Creates a mount for the node's next life, to attach in its mount namespace. A thread serves
     /// it for as long as it exists.
-    pub fn mount(&self) -> Result<OwnedFd, SystemCall> {
+    pub(crate) fn mount(&self) -> Result<OwnedFd, SystemCall> {
         let _previous = self.await_writeback();
         let mut state = self.shared.state.lock();
         state.begin_life();
@@ -192,7 +192,7 @@ impl NodeDisk {
     }
 
     /// Closes the gate as soon as there is an unsynced change.
-    pub fn arm_power_loss(&self) {
+    pub(crate) fn arm_power_loss(&self) {
         let mut state = self.shared.state.lock();
         state.is_armed = true;
         state.fire_if_armed();
@@ -200,7 +200,7 @@ impl NodeDisk {
 
     /// Cuts the power: requests get no reply until the node dies. If a power loss is armed, first
     /// waits up to `limit` for it to trigger.
-    pub fn cut_power(&self, limit: Duration) {
+    pub(crate) fn cut_power(&self, limit: Duration) {
         let is_pending = |state: &mut State| state.is_armed && state.crash.is_none();
         let mut state = self.shared.wait_while(is_pending, limit);
         state.is_armed = false;
@@ -213,7 +213,7 @@ impl NodeDisk {
 
     /// Fails all blocked requests so that the node's processes can exit. Call this only once they
     /// are certain to die, whatever reply they get.
-    pub fn fail_blocked_requests(&self) {
+    pub(crate) fn fail_blocked_requests(&self) {
         let mut state = self.shared.state.lock();
         state.is_dying = true;
         for held in std::mem::take(&mut state.held) {
@@ -223,7 +223,7 @@ impl NodeDisk {
     }
 
     /// Completes a crash after the node has died. Returns the lost changes if its power failed.
-    pub fn finish_crash(&self) -> Result<Option<Losses>, Errno> {
+    pub(crate) fn finish_crash(&self) -> Result<Option<Losses>, Errno> {
         let _mount = self.await_writeback();
         let mut state = self.shared.state.lock();
         state.end_life();
@@ -278,7 +278,7 @@ impl NodeDisk {
     }
 
     /// Activates a fault's rule.
-    pub fn impose(&self, fault: u64, rule: DiskRule) {
+    pub(crate) fn impose(&self, fault: u64, rule: DiskRule) {
         let reads = matches!(&rule, DiskRule::Fail { access, .. }
             if access.operation == FileOperation::Read);
         self.shared.state.lock().rules.impose(fault, rule);
@@ -290,35 +290,35 @@ impl NodeDisk {
     }
 
     /// Returns whether a crash waits for the node to be killed.
-    pub fn is_crashing(&self) -> bool {
+    pub(crate) fn is_crashing(&self) -> bool {
         self.shared.state.lock().crash.is_some()
     }
 
     /// Returns whether a fault's rule has changed an operation, and its crash is complete.
-    pub fn has_fired(&self, fault: u64) -> bool {
+    pub(crate) fn has_fired(&self, fault: u64) -> bool {
         let state = self.shared.state.lock();
         let by = state.crash.and_then(|crash| crash.by);
         state.rules.has_hit(fault) && by.is_none_or(|(by, _)| by != fault)
     }
 
     /// Returns whether the node made such an operation since the previous call for it.
-    pub fn has_seen(&self, access: &FileAccess) -> bool {
+    pub(crate) fn has_seen(&self, access: &FileAccess) -> bool {
         self.shared.state.lock().activity.has_seen(access)
     }
 
     /// Returns the operations since the previous call.
-    pub fn take_census(&self) -> Census {
+    pub(crate) fn take_census(&self) -> Census {
         self.shared.state.lock().activity.take_census()
     }
 
     /// Harms whole files, and returns the evidence.
-    pub fn harm(&self, harm: &Harm) -> io::Result<Value> {
+    pub(crate) fn harm(&self, harm: &Harm) -> io::Result<Value> {
         self.end_recording();
         damage::harm(&mut self.shared.state.lock().files, harm)
     }
 
     /// Waits for any crash in progress, then removes a fault and returns its evidence.
-    pub fn lift(&self, fault: u64) -> Result<Value, Errno> {
+    pub(crate) fn lift(&self, fault: u64) -> Result<Value, Errno> {
         let is_crashing = |state: &mut State| state.crash.is_some();
         let mut state = self.shared.wait_while(is_crashing, CRASH_LIMIT);
         if state.crash.is_some() {
@@ -333,7 +333,7 @@ impl NodeDisk {
     }
 
     /// Damages matching files and returns their paths and the offsets.
-    pub fn damage(&self, path: &str, spots: &[Spot]) -> Result<Value, Errno> {
+    pub(crate) fn damage(&self, path: &str, spots: &[Spot]) -> Result<Value, Errno> {
         self.end_recording();
         let (done, files) = damage::apply(&self.shared.state.lock().files, path, spots)?;
         self.invalidate_cache(files.into_iter());

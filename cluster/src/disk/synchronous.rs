@@ -13,7 +13,7 @@ use super::journal::Ino;
 pub(super) struct SynchronousWrites(HashMap<u32, (Ino, Range<u64>)>);
 
 impl SynchronousWrites {
-    pub fn note(&mut self, thread: u32, ino: Ino, range: Range<u64>) {
+    pub(crate) fn note(&mut self, thread: u32, ino: Ino, range: Range<u64>) {
         // The kernel gives 0 to every thread that it cannot name.
         if thread != 0 {
             let begun = self.take(thread, ino).unwrap_or(range.clone());
@@ -23,7 +23,7 @@ impl SynchronousWrites {
     }
 
     /// Returns the range of the write that this thread's fsync completes, if it does.
-    pub fn take(&mut self, thread: u32, ino: Ino) -> Option<Range<u64>> {
+    pub(crate) fn take(&mut self, thread: u32, ino: Ino) -> Option<Range<u64>> {
         let (written, range) = self.0.remove(&thread)?;
         (written == ino).then_some(range)
     }

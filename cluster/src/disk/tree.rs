@@ -31,7 +31,7 @@ pub(super) enum FileKind {
 }
 
 impl FileKind {
-    pub fn of(kind: fs::FileType) -> Self {
+    pub(crate) fn of(kind: fs::FileType) -> Self {
         match kind {
             _ if kind.is_file() => FileKind::Regular,
             _ if kind.is_dir() => FileKind::Directory,
@@ -76,7 +76,7 @@ pub(super) struct Tree {
 
 impl Tree {
     /// Loads a folder from disk. Hard links to one file share an inode number.
-    pub fn load(folder: &Path) -> io::Result<Self> {
+    pub(crate) fn load(folder: &Path) -> io::Result<Self> {
         let mut tree = Self {
             nodes: HashMap::new(),
             last: ROOT,
@@ -104,14 +104,14 @@ impl Tree {
     }
 
     /// Adds a file without a name.
-    pub fn insert(&mut self, kind: FileKind) -> Ino {
+    pub(crate) fn insert(&mut self, kind: FileKind) -> Ino {
         self.last += 1;
         self.nodes.insert(self.last, Node::new(kind));
         self.last
     }
 
     /// Gives a file a name, which must be free.
-    pub fn add(&mut self, name: Name, ino: Ino) {
+    pub(crate) fn add(&mut self, name: Name, ino: Ino) {
         if let Some(dir) = self.nodes.get_mut(&name.0) {
             dir.entries.insert(name.1.clone(), ino);
         }
@@ -121,7 +121,7 @@ impl Tree {
     }
 
     /// Removes a name and returns its inode.
-    pub fn remove(&mut self, name: &Name) -> Option<Ino> {
+    pub(crate) fn remove(&mut self, name: &Name) -> Option<Ino> {
         let ino = self.nodes.get_mut(&name.0)?.entries.remove(&name.1)?;
         self.nodes.get_mut(&ino)?.names.remove(name);
         Some(ino)
@@ -129,7 +129,7 @@ impl Tree {
 
     /// Recursively removes the entries of a removed directory. Returns the inodes left without a
     /// name.
-    pub fn remove_below(&mut self, ino: Ino) -> Vec<Ino> {
+    pub(crate) fn remove_below(&mut self, ino: Ino) -> Vec<Ino> {
         let mut nameless = Vec::new();
         let mut folders = vec![ino];
         while let Some(dir) = folders.pop() {
@@ -151,7 +151,7 @@ impl Tree {
         nameless
     }
 
-    pub fn child(&self, dir: Ino, name: &OsStr) -> Result<Ino, Errno> {
+    pub(crate) fn child(&self, dir: Ino, name: &OsStr) -> Result<Ino, Errno> {
         let dir = self.node(dir)?;
         if dir.kind != FileKind::Directory {
             return Err(Errno::ENOTDIR);
@@ -159,38 +159,38 @@ impl Tree {
         dir.entries.get(name).copied().ok_or(Errno::ENOENT)
     }
 
-    pub fn kind(&self, ino: Ino) -> Result<FileKind, Errno> {
+    pub(crate) fn kind(&self, ino: Ino) -> Result<FileKind, Errno> {
         Ok(self.node(ino)?.kind)
     }
 
-    pub fn inode(&mut self, ino: Ino) -> Option<&mut Inode> {
+    pub(crate) fn inode(&mut self, ino: Ino) -> Option<&mut Inode> {
         self.nodes.get_mut(&ino).map(|node| &mut node.inode)
     }
 
-    pub fn inodes(&mut self) -> impl Iterator<Item = &mut Inode> {
+    pub(crate) fn inodes(&mut self) -> impl Iterator<Item = &mut Inode> {
         self.nodes.values_mut().map(|node| &mut node.inode)
     }
 
-    pub fn entries(&self, dir: Ino) -> Result<&BTreeMap<OsString, Ino>, Errno> {
+    pub(crate) fn entries(&self, dir: Ino) -> Result<&BTreeMap<OsString, Ino>, Errno> {
         Ok(&self.node(dir)?.entries)
     }
 
     /// Returns a directory's parent. The data folder is its own parent.
-    pub fn parent(&self, dir: Ino) -> Ino {
+    pub(crate) fn parent(&self, dir: Ino) -> Ino {
         let names = self.nodes.get(&dir).map(|node| &node.names);
         let name = names.and_then(|names| names.first());
         name.map_or(ROOT, |(parent, _)| *parent)
     }
 
     /// Returns the number of a file's names that are visible to the node.
-    pub fn link_count(&self, ino: Ino) -> usize {
+    pub(crate) fn link_count(&self, ino: Ino) -> usize {
         let names = self.nodes.get(&ino).map(|node| &node.names);
         names.map_or(0, |names| {
             names.iter().filter(|(dir, _)| *dir != KEPT).count()
         })
     }
 
-    pub fn has_name(&self, ino: Ino) -> bool {
+    pub(crate) fn has_name(&self, ino: Ino) -> bool {
         ino == ROOT
             || self
                 .nodes
@@ -200,7 +200,7 @@ impl Tree {
 
     /// Returns `ROOT` or `KEPT` and the file's path relative to it. Prefers names that are visible
     /// to the node.
-    pub fn path(&self, ino: Ino) -> Result<(Ino, PathBuf), Errno> {
+    pub(crate) fn path(&self, ino: Ino) -> Result<(Ino, PathBuf), Errno> {
         let mut parts: Vec<&OsStr> = Vec::new();
         let mut at = ino;
         while at != ROOT && at != KEPT {
@@ -213,7 +213,7 @@ impl Tree {
     }
 
     /// Returns whether `dir` is `ancestor` or below it.
-    pub fn is_within(&self, mut dir: Ino, ancestor: Ino) -> bool {
+    pub(crate) fn is_within(&self, mut dir: Ino, ancestor: Ino) -> bool {
         while dir != ROOT && dir != KEPT && dir != ancestor {
             dir = self.parent(dir);
         }
@@ -221,7 +221,7 @@ impl Tree {
     }
 
     /// Returns the regular files visible to the node, sorted by path.
-    pub fn files(&self) -> Vec<(PathBuf, Ino)> {
+    pub(crate) fn files(&self) -> Vec<(PathBuf, Ino)> {
         let regular = self
             .nodes
             .iter()
@@ -235,21 +235,21 @@ impl Tree {
         files
     }
 
-    pub fn looked_up(&mut self, ino: Ino) {
+    pub(crate) fn looked_up(&mut self, ino: Ino) {
         if let Some(node) = self.nodes.get_mut(&ino) {
             node.lookups += 1;
         }
     }
 
     /// Decreases a file's lookup count.
-    pub fn forgotten(&mut self, ino: Ino, lookups: u64) {
+    pub(crate) fn forgotten(&mut self, ino: Ino, lookups: u64) {
         if let Some(node) = self.nodes.get_mut(&ino) {
             node.lookups = node.lookups.saturating_sub(lookups);
         }
     }
 
     /// Resets all lookup counts. Returns the inodes that are now unreachable.
-    pub fn forget_all(&mut self) -> Vec<Ino> {
+    pub(crate) fn forget_all(&mut self) -> Vec<Ino> {
         let mut unreachable = Vec::new();
         for (ino, node) in &mut self.nodes {
             node.lookups = 0;
@@ -261,7 +261,7 @@ impl Tree {
     }
 
     /// Drops a file if it has no names and no lookups. Returns whether it did.
-    pub fn drop_nameless(&mut self, ino: Ino) -> bool {
+    pub(crate) fn drop_nameless(&mut self, ino: Ino) -> bool {
         let is_unused = self
             .nodes
             .get(&ino)

@@ -90,7 +90,7 @@ pub(super) struct Torn {
 }
 
 impl Torn {
-    pub fn of(crash: Crash) -> Option<Self> {
+    pub(crate) fn of(crash: Crash) -> Option<Self> {
         match crash {
             Crash::TornWrite {
                 keep_permille,
@@ -123,7 +123,7 @@ pub(super) struct Reversal {
 
 impl Unsynced {
     /// Creates an empty log for a file of this size.
-    pub fn new(size: u64) -> Self {
+    pub(crate) fn new(size: u64) -> Self {
         Self {
             durable_size: size,
             changes: Vec::new(),
@@ -132,22 +132,22 @@ impl Unsynced {
         }
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.changes.is_empty()
     }
 
     /// Returns whether a failed fsync may have stranded writes.
-    pub fn has_failed(&self) -> bool {
+    pub(crate) fn has_failed(&self) -> bool {
         self.has_failed
     }
 
     /// Returns the approximate memory use of the old content.
-    pub fn held_bytes(&self) -> u64 {
+    pub(crate) fn held_bytes(&self) -> u64 {
         self.changes.iter().map(Change::held_bytes).sum()
     }
 
     /// Notes a change under this number, and returns how many bytes of memory it takes.
-    pub fn record(&mut self, number: u64, change: impl FnOnce(&mut Self)) -> u64 {
+    pub(crate) fn record(&mut self, number: u64, change: impl FnOnce(&mut Self)) -> u64 {
         let known = self.changes.len();
         change(self);
         let added = &mut self.changes[known..];
@@ -157,7 +157,14 @@ impl Unsynced {
 
     /// Records a write to a file of `size` bytes. `old` holds the replaced bytes, up to the
     /// previous end of the file.
-    pub fn wrote(&mut self, size: u64, offset: u64, length: u64, mut old: Vec<Old>, route: Route) {
+    pub(crate) fn wrote(
+        &mut self,
+        size: u64,
+        offset: u64,
+        length: u64,
+        mut old: Vec<Old>,
+        route: Route,
+    ) {
         self.went_on = self.has_failed;
         let end = offset + length;
         old.extend(Old::zeros(size..end));
@@ -174,7 +181,7 @@ impl Unsynced {
     }
 
     /// Records a resize from `size` to `new_size`. `old` holds the bytes that were cut off.
-    pub fn truncated(&mut self, size: u64, new_size: u64, old: Vec<Old>) {
+    pub(crate) fn truncated(&mut self, size: u64, new_size: u64, old: Vec<Old>) {
         self.changes.push(Change {
             number: 0,
             offset: size.min(new_size),
@@ -189,7 +196,7 @@ impl Unsynced {
 
     /// Records a successful fsync of the file, which has `size` bytes. Everything becomes durable
     /// except pages that an earlier fsync failed on and that were not changed since.
-    pub fn commit(&mut self, size: u64) {
+    pub(crate) fn commit(&mut self, size: u64) {
         self.went_on = self.has_failed;
         let mut left: Vec<Change> = Vec::new();
         for change in self.changes.drain(..) {
@@ -206,7 +213,7 @@ impl Unsynced {
     }
 
     /// Records a failed fsync.
-    pub fn fail(&mut self) {
+    pub(crate) fn fail(&mut self) {
         self.has_failed = true;
         for change in &mut self.changes {
             change.has_failed = true;
@@ -215,7 +222,7 @@ impl Unsynced {
 
     /// Puts the disk's content in place of the stranded writes, in bytes that were read at `offset`.
     /// A direct read first writes the dirty pages, and with them what was stranded in those.
-    pub fn hide_stranded(&self, offset: u64, bytes: &mut [u8]) {
+    pub(crate) fn hide_stranded(&self, offset: u64, bytes: &mut [u8]) {
         if !self.has_failed {
             return;
         }
@@ -246,7 +253,7 @@ impl Unsynced {
     }
 
     /// Returns the effect of a power failure on the file.
-    pub fn revert(mut self, torn: Option<Torn>) -> Reversal {
+    pub(crate) fn revert(mut self, torn: Option<Torn>) -> Reversal {
         let kept_bytes = torn.map_or(0, |torn| self.keep(torn));
         let mut reversal = Reversal {
             writes: Vec::new(),
@@ -370,7 +377,7 @@ impl Change {
 
 impl Old {
     /// Returns `None` for an empty range.
-    pub fn zeros(range: Range<u64>) -> Option<Old> {
+    pub(crate) fn zeros(range: Range<u64>) -> Option<Old> {
         (!range.is_empty()).then(|| Old {
             offset: range.start,
             content: Content::Zeros(range.end - range.start),

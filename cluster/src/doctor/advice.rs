@@ -50,7 +50,7 @@ const LIMITS: [&str; 6] = [
 ];
 
 impl Facts {
-    pub fn of_this_machine() -> Self {
+    pub(crate) fn of_this_machine() -> Self {
         let number = |path: &str| -> Option<i64> {
             fs::read_to_string(format!("/proc/sys/{path}"))
                 .ok()?
@@ -76,7 +76,7 @@ impl Facts {
 
 impl Topic {
     /// Returns a failed trial's cause with the remedy for this machine.
-    pub fn unavailable(self, cause: &dyn Display) -> Unavailable {
+    pub(crate) fn unavailable(self, cause: &dyn Display) -> Unavailable {
         Unavailable {
             cause: cause.to_string(),
             remedy: self.advice(&Facts::of_this_machine()),
@@ -84,7 +84,7 @@ impl Topic {
     }
 
     /// Returns the most specific remedy that the facts support.
-    pub fn advice(self, facts: &Facts) -> String {
+    pub(crate) fn advice(self, facts: &Facts) -> String {
         match self {
             Topic::Namespaces => namespaces(facts),
             Topic::Proc if facts.is_in_container => format!(

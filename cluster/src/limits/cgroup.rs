@@ -87,7 +87,7 @@ struct Parent {
 }
 
 impl Controller {
-    pub const ALL: [Controller; 2] = [Controller::Cpu, Controller::Memory];
+    const ALL: [Controller; 2] = [Controller::Cpu, Controller::Memory];
 
     /// Returns the name of the file that sets the limit.
     fn limit_file(self, version: Version) -> &'static str {
@@ -106,7 +106,11 @@ impl Group {
     ///
     /// # Errors
     /// Returns the last attempt's error if no usable group can be created.
-    pub fn make(controller: Controller, token: Option<&str>, node: &str) -> io::Result<Self> {
+    pub(crate) fn make(
+        controller: Controller,
+        token: Option<&str>,
+        node: &str,
+    ) -> io::Result<Self> {
         let token = token.ok_or_else(|| {
             io::Error::other("there is no janitor to remove the cgroups of a killed controller")
         })?;
@@ -159,12 +163,12 @@ impl Group {
     }
 
     /// Returns whether this is a v2 group. In v2 a process is in one group for all controllers.
-    pub fn is_exclusive(&self) -> bool {
+    pub(crate) fn is_exclusive(&self) -> bool {
         self.version == Version::V2
     }
 
     /// Returns the mechanism's name for evidence.
-    pub fn mechanism(&self) -> &'static str {
+    pub(crate) fn mechanism(&self) -> &'static str {
         match self.version {
             Version::V1 => "cgroup-v1",
             Version::V2 => "cgroup-v2",
@@ -172,7 +176,7 @@ impl Group {
     }
 
     /// Limits the group to `percent` of one CPU.
-    pub fn limit_cpu(&self, percent: u64) -> io::Result<()> {
+    pub(crate) fn limit_cpu(&self, percent: u64) -> io::Result<()> {
         let percent = percent.max(1);
         let period_us = PERIOD_US.max(QUOTA_US_MIN * 100 / percent);
         let quota_us = period_us * percent / 100;
@@ -186,18 +190,18 @@ impl Group {
     }
 
     /// Returns how often the group was throttled.
-    pub fn throttled(&self) -> io::Result<u64> {
+    pub(crate) fn throttled(&self) -> io::Result<u64> {
         Ok(field(&self.read("cpu.stat")?, "nr_throttled"))
     }
 
     /// Limits the memory that processes allocate after they join the group.
-    pub fn limit_memory(&self, limit_kib: u64) -> io::Result<()> {
+    pub(crate) fn limit_memory(&self, limit_kib: u64) -> io::Result<()> {
         let bytes = limit_kib.saturating_mul(1024).to_string();
         self.write(Controller::Memory.limit_file(self.version), &bytes)
     }
 
     /// Returns how often the memory limit was hit, and the number of OOM kills.
-    pub fn memory_events(&self) -> io::Result<(u64, u64)> {
+    pub(crate) fn memory_events(&self) -> io::Result<(u64, u64)> {
         match self.version {
             Version::V1 => {
                 let reached = self.read("memory.failcnt")?;
@@ -212,7 +216,10 @@ impl Group {
     }
 
     /// Adds every process that `processes` lists, including any started meanwhile.
-    pub fn add_all(&self, processes: impl Fn() -> io::Result<Vec<Process>>) -> io::Result<()> {
+    pub(crate) fn add_all(
+        &self,
+        processes: impl Fn() -> io::Result<Vec<Process>>,
+    ) -> io::Result<()> {
         move_all(&self.folder, || {
             let found = processes()?;
             Ok(found.iter().map(|process| process.pid.as_raw()).collect())
@@ -220,7 +227,7 @@ impl Group {
     }
 
     /// Keeps the group if `limited` succeeded. Otherwise the caller falls back to another mechanism.
-    pub fn keep_if(self, limited: io::Result<()>) -> Option<Self> {
+    pub(crate) fn keep_if(self, limited: io::Result<()>) -> Option<Self> {
         if limited.or_warn("limit a cgroup").is_some() {
             return Some(self);
         }
@@ -230,7 +237,7 @@ impl Group {
     }
 
     /// Makes the command's child join the group before exec.
-    pub fn attach(&self, command: &mut Command) -> io::Result<()> {
+    pub(crate) fn attach(&self, command: &mut Command) -> io::Result<()> {
         let members = self.members()?;
         let join = move || (&members).write_all(b"0");
         // SAFETY: between fork and exec the closure makes one system call (write) on a descriptor
@@ -240,14 +247,14 @@ impl Group {
     }
 
     /// Opens `cgroup.procs`. Writing a pid adds that process and its future children.
-    pub fn members(&self) -> io::Result<File> {
+    pub(crate) fn members(&self) -> io::Result<File> {
         OpenOptions::new()
             .write(true)
             .open(self.folder.join("cgroup.procs"))
     }
 
     /// Moves its processes back to the group that they came from and removes it.
-    pub fn remove(self) -> io::Result<()> {
+    pub(crate) fn remove(self) -> io::Result<()> {
         let members = || {
             let listed = self.read("cgroup.procs")?;
             Ok(listed.lines().filter_map(|pid| pid.parse().ok()).collect())

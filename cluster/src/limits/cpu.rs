@@ -55,7 +55,7 @@ struct Counts {
 
 impl CpuLimit {
     /// Creates a limit. If possible, puts the node's processes in `group` or a new cgroup.
-    pub fn new(node: &Limited<'_>, percent: u64, group: Option<Group>) -> io::Result<Self> {
+    pub(crate) fn new(node: &Limited<'_>, percent: u64, group: Option<Group>) -> io::Result<Self> {
         let group = group.or_else(|| Group::make(Controller::Cpu, node.token, node.name).ok());
         let group = group.and_then(|group| {
             let limited = group
@@ -73,27 +73,27 @@ impl CpuLimit {
         })
     }
 
-    pub fn percent(&self) -> u64 {
+    pub(crate) fn percent(&self) -> u64 {
         self.percent
     }
 
-    pub fn group(&self) -> Option<&Group> {
+    pub(crate) fn group(&self) -> Option<&Group> {
         self.group.as_ref()
     }
 
-    pub fn into_group(self) -> Option<Group> {
+    pub(crate) fn into_group(self) -> Option<Group> {
         self.group
     }
 
     /// Makes the command's child join the group, if there is one.
-    pub fn attach(&self, command: &mut Command) -> io::Result<()> {
+    pub(crate) fn attach(&self, command: &mut Command) -> io::Result<()> {
         self.group
             .as_ref()
             .map_or(Ok(()), |group| group.attach(command))
     }
 
     /// Returns the evidence for a newly imposed limit.
-    pub fn initial_evidence(&self) -> Value {
+    pub(crate) fn initial_evidence(&self) -> Value {
         Value::Map(vec![
             ("by".into(), self.mechanism().into()),
             ("percent".into(), number(self.percent)),
@@ -101,7 +101,7 @@ impl CpuLimit {
     }
 
     /// Returns the CPU time used and the throttle count since the limit was imposed.
-    pub fn shown(&self) -> LimitShown {
+    pub(crate) fn shown(&self) -> LimitShown {
         let throttled = match &self.group {
             Some(group) => group
                 .throttled()
@@ -128,7 +128,12 @@ impl CpuLimit {
 
     /// Starts a governor for one life of the node. It measures CPU use, and enforces the limit if
     /// there is no cgroup.
-    pub fn govern(&self, init: Watched, scope: Scope, gate: Arc<Gate>) -> io::Result<Governor> {
+    pub(crate) fn govern(
+        &self,
+        init: Watched,
+        scope: Scope,
+        gate: Arc<Gate>,
+    ) -> io::Result<Governor> {
         let is_over = Arc::new(AtomicBool::new(false));
         let mut governor_loop = GovernorLoop {
             percent: self.percent,

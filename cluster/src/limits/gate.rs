@@ -21,7 +21,7 @@ struct State {
 
 impl Gate {
     /// Stops the processes until [`resume`](Self::resume), and returns their new states.
-    pub fn pause(&self, scope: &Scope) -> io::Result<Vec<Process>> {
+    pub(crate) fn pause(&self, scope: &Scope) -> io::Result<Vec<Process>> {
         let mut state = self.0.lock();
         let stopped = scope.stop_all();
         state.is_paused = stopped.as_ref().is_ok_and(|stopped| !stopped.is_empty());
@@ -34,7 +34,7 @@ impl Gate {
     }
 
     /// Resumes the processes. The governor may stop them again.
-    pub fn resume(&self, scope: &Scope) -> io::Result<Vec<Process>> {
+    pub(crate) fn resume(&self, scope: &Scope) -> io::Result<Vec<Process>> {
         let mut state = self.0.lock();
         (state.is_paused, state.is_held) = (false, false);
         scope.resume_all()
@@ -42,7 +42,7 @@ impl Gate {
 
     /// Calls `signal` to stop or resume the processes for the governor, unless they are paused or
     /// already in that state. Returns whether it was called.
-    pub fn govern(&self, hold: bool, signal: impl FnOnce()) -> bool {
+    pub(crate) fn govern(&self, hold: bool, signal: impl FnOnce()) -> bool {
         let mut state = self.0.lock();
         let is_due = !state.is_paused && state.is_held != hold;
         if is_due {
@@ -53,7 +53,7 @@ impl Gate {
     }
 
     /// Runs `act` while no other thread can stop or resume the processes.
-    pub fn while_locked<T>(&self, act: impl FnOnce() -> T) -> T {
+    pub(crate) fn while_locked<T>(&self, act: impl FnOnce() -> T) -> T {
         let _state = self.0.lock();
         act()
     }

@@ -36,7 +36,7 @@ pub(crate) struct Janitor {
 
 impl Janitor {
     /// Starts a janitor if cgroups seem available. Without a janitor, no cgroups are created.
-    pub fn start() -> Option<Self> {
+    pub(crate) fn start() -> Option<Self> {
         if !cgroup::is_probably_available() {
             return None;
         }
@@ -62,12 +62,12 @@ impl Janitor {
     }
 
     /// Passes the token for group names to the command.
-    pub fn pass_token(&self, command: &mut Command) {
+    pub(crate) fn pass_token(&self, command: &mut Command) {
         command.env(TOKEN, &self.token);
     }
 
     /// Returns the token for group names.
-    pub fn token(&self) -> &str {
+    pub(crate) fn token(&self) -> &str {
         &self.token
     }
 }

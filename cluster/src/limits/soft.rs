@@ -39,7 +39,7 @@ pub(super) struct Soft {
 impl Soft {
     /// Limits each process to its current use plus `amount`. The evidence shows its use when the
     /// limit took effect, because a starved process may release resources right away.
-    pub fn impose(
+    pub(crate) fn impose(
         limit: SoftLimit,
         node: &Limited<'_>,
         amount: u64,
@@ -72,12 +72,12 @@ impl Soft {
         Ok((soft, shown))
     }
 
-    pub fn amount(&self) -> u64 {
+    pub(crate) fn amount(&self) -> u64 {
         self.amount
     }
 
     /// Reads the limits back, and reports whether a process is at its limit or the node has exited.
-    pub fn shown(&self, node: &Limited<'_>) -> io::Result<LimitShown> {
+    pub(crate) fn shown(&self, node: &Limited<'_>) -> io::Result<LimitShown> {
         let mut readings = Vec::new();
         for process in node.processes()? {
             let pid = process.pid;
@@ -126,7 +126,7 @@ impl Soft {
 
     /// Restores each process's old limit. Newer processes, which inherited the lowered limit, get
     /// the old limit of the first process.
-    pub fn lift(self, node: &Limited<'_>) -> io::Result<()> {
+    pub(crate) fn lift(self, node: &Limited<'_>) -> io::Result<()> {
         let first = self.before.values().next().copied();
         let mut seen: Vec<Pid> = Vec::new();
         for _ in 0..ROUNDS_MAX {

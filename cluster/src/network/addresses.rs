@@ -11,7 +11,7 @@ use crate::mode::Mode;
 pub const CONTROL: &str = "control";
 
 /// How many nodes fit into one network.
-pub const NODES_MAX: usize = 200;
+pub(crate) const NODES_MAX: usize = 200;
 
 const CLIENTS_NUMBER: u8 = 201;
 const CONTROL_NUMBER: u8 = 202;
@@ -81,7 +81,7 @@ impl Addresses {
     }
 
     /// Uses the existing addresses of nodes that run in plain mode on their own hosts.
-    pub fn given(nodes: &[(Name, Ipv4Addr)]) -> Result<Self, ClusterError> {
+    pub(crate) fn given(nodes: &[(Name, Ipv4Addr)]) -> Result<Self, ClusterError> {
         let mut ports: Vec<Port> = Vec::with_capacity(nodes.len());
         for ((name, address), number) in nodes.iter().zip(1..) {
             check_name(name, &ports)?;

@@ -66,7 +66,7 @@ impl Table {
 
     /// Returns a table that filters a host's input and output. It exempts connections to
     /// `spared_port`, through which the host is controlled.
-    pub fn of_host(name: &str, spared_port: Option<u16>) -> Self {
+    pub(crate) fn of_host(name: &str, spared_port: Option<u16>) -> Self {
         let name = format!("inet {name}");
         let chain = |hook: &str, port: &str| {
             let spared = spared_port.map(|spared| format!("tcp {port} {spared} accept\n"));
@@ -139,7 +139,7 @@ pub(crate) struct Nft {
 
 impl Nft {
     /// Finds the `nft` that we bundled into a container, or else the machine's own.
-    pub fn find() -> Result<Self, Unavailable> {
+    pub(crate) fn find() -> Result<Self, Unavailable> {
         let own = bundled::program("nft");
         let found = own.or_else(|| Some((crate::programs::find("nft")?, Vec::new())));
         let (program, args) = found.ok_or_else(|| Unavailable {
@@ -153,7 +153,7 @@ impl Nft {
     }
 
     /// Returns a command that runs `nft`, for the caller to add arguments.
-    pub fn command(&self) -> Command {
+    pub(crate) fn command(&self) -> Command {
         let mut command = Command::new(&self.program);
         command.args(&self.args);
         command
@@ -162,12 +162,12 @@ impl Nft {
 
 impl Bridge {
     /// Sets up the filter in the namespace where the bridge is.
-    pub fn start(nft: Nft, entrance: Entrance) -> Result<Self, SystemCall> {
+    pub(crate) fn start(nft: Nft, entrance: Entrance) -> Result<Self, SystemCall> {
         Self::start_in(Table::of_bridge(), nft, entrance)
     }
 
     /// Sets up a filter in this table.
-    pub fn start_in(table: Table, nft: Nft, entrance: Entrance) -> Result<Self, SystemCall> {
+    pub(crate) fn start_in(table: Table, nft: Nft, entrance: Entrance) -> Result<Self, SystemCall> {
         let shared = Arc::new(Shared {
             nft,
             table,
@@ -188,7 +188,7 @@ impl Bridge {
     }
 
     /// Replaces all cuts with these rules.
-    pub fn set_rules(&self, rules: &[Placed<Ipv4Addr>]) -> Result<(), TargetError> {
+    pub(crate) fn set_rules(&self, rules: &[Placed<Ipv4Addr>]) -> Result<(), TargetError> {
         let mut state = self.shared.state.lock();
         let now = Instant::now();
         let cut = |(rule, pairs): &Placed<Ipv4Addr>| {
@@ -206,7 +206,7 @@ impl Bridge {
     }
 
     /// Whether the rules are still in the kernel. Another program may have flushed them.
-    pub fn is_intact(&self) -> bool {
+    pub(crate) fn is_intact(&self) -> bool {
         let state = self.shared.state.lock();
         let listed = self
             .shared
@@ -220,7 +220,7 @@ impl Bridge {
     }
 
     /// Returns how many packets a fault's rule has dropped so far.
-    pub fn rule_counts(&self, fault: u64) -> RuleCounts {
+    pub(crate) fn rule_counts(&self, fault: u64) -> RuleCounts {
         let is_counted = self.shared.state.lock().counted.contains(&fault);
         let packets = is_counted
             .then(|| self.shared.counter(fault))

@@ -228,7 +228,7 @@ pub(super) struct Netlink {
 }
 
 impl Netlink {
-    pub fn open() -> Result<Self, ClusterError> {
+    pub(crate) fn open() -> Result<Self, ClusterError> {
         let (connection, handle, _) = new_connection().call("open a netlink socket")?;
         Ok(Self {
             handle,

@@ -21,7 +21,6 @@ const SPARE_NUMBERS: RangeInclusive<u8> = 203..=254;
 /// Asks for nodes that resolve each other by name. It changes the mounts of the calling process,
 /// which must be in a sandbox.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct NameOptions {
     /// A folder for files that exist only for a moment.
     pub scratch: PathBuf,

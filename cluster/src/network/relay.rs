@@ -52,7 +52,6 @@ const TRIAL_LIMIT: Duration = Duration::from_secs(2);
 
 /// Whether a cluster in plain mode gets a relay.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Relaying {
     /// No fault asks for one.
     #[default]
@@ -129,7 +128,7 @@ impl Shared {
 impl Relay {
     /// `localhost` has the ports on 127.0.0.1 that lead to each node, and `common_ports` those that
     /// every node has for itself. With `spares_clients`, the clients connect directly and have no links.
-    pub fn start(
+    pub(crate) fn start(
         addresses: &Addresses,
         seed: u64,
         localhost: &BTreeMap<Name, Vec<u16>>,
@@ -142,7 +141,7 @@ impl Relay {
     }
 
     /// Starts a relay without links. It moves wildcard binds, and all connections stay direct.
-    pub fn confine(addresses: &Addresses) -> Result<Self, ClusterError> {
+    pub(crate) fn confine(addresses: &Addresses) -> Result<Self, ClusterError> {
         let mut links = Links::new(addresses.ports(), 0, true);
         links.are_absent = true;
         let services = Services::new(addresses, &BTreeMap::new(), &BTreeSet::new());
@@ -177,31 +176,31 @@ impl Relay {
     }
 
     /// Returns the entrance to a node, [`faults::CLIENTS`] or [`CONTROL`], if its calls are held.
-    pub fn entrance(&self, name: &str) -> Option<Entrance> {
+    pub(crate) fn entrance(&self, name: &str) -> Option<Entrance> {
         let host = self.shared.links.host(name)?;
         let shared = Arc::clone(&self.shared);
         (name != CONTROL || self.holds_control).then(|| Entrance::through(Gate { shared, host }))
     }
 
     /// Returns why its faults have become unavailable, if they have.
-    pub fn leak(&self) -> Option<Unavailable> {
+    pub(crate) fn leak(&self) -> Option<Unavailable> {
         self.shared.links.leak()
     }
 
     /// Takes in that a node has accepted a connection on this port.
-    pub fn note_service(&self, node: &str, port: u16) {
+    pub(crate) fn note_service(&self, node: &str, port: u16) {
         if let Some(node) = self.shared.links.host(node) {
             leak::check_listener(&self.shared, node, port);
         }
     }
 
     /// Returns how many bytes each of these nodes has sent to each.
-    pub fn traffic(&self, nodes: &[Name]) -> Option<Vec<Vec<u64>>> {
+    pub(crate) fn traffic(&self, nodes: &[Name]) -> Option<Vec<Vec<u64>>> {
         self.shared.links.traffic(nodes)
     }
 
     /// Returns the time until every relayed connection has tried again.
-    pub fn time_to_retransmit(&self) -> Duration {
+    pub(crate) fn time_to_retransmit(&self) -> Duration {
         retransmissions::longest_within(&self.shared.services.lock().subnets())
     }
 }
@@ -295,7 +294,7 @@ impl fmt::Debug for Gate {
 
 impl Gate {
     /// Holds the socket calls of this thread, and of all threads and programs that it starts.
-    pub fn enter(&self) -> Result<(), SystemCall> {
+    pub(crate) fn enter(&self) -> Result<(), SystemCall> {
         let held = match self.shared.links.are_absent {
             true => calls::HELD,
             false => &[calls::HELD, calls::WATCHED].concat(),
@@ -316,7 +315,7 @@ impl Gate {
     }
 
     /// See [`Shared::run_outside`].
-    pub fn run_outside<T: Send + 'static>(
+    pub(crate) fn run_outside<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> io::Result<T> + Send + 'static,
     ) -> io::Result<T> {

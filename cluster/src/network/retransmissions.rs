@@ -13,7 +13,7 @@ const TICK_MS: u64 = 10;
 impl Network {
     /// Returns the time until every TCP connection of a node has tried again. TCP doubles its wait
     /// after each loss, so a connection can stay silent long after its link is back.
-    pub fn time_to_retransmit(&self, node: &str) -> Duration {
+    pub(crate) fn time_to_retransmit(&self, node: &str) -> Duration {
         let read = || longest_timer(&tables());
         let longest = (self.entrance(node)).and_then(|entrance| entrance.run(read).ok());
         longest.unwrap_or_default()

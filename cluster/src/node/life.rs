@@ -83,18 +83,18 @@ pub(super) struct Life {
 
 impl Life {
     /// See [`await_programs`].
-    pub fn await_programs(&self) -> io::Result<Vec<Process>> {
+    pub(crate) fn await_programs(&self) -> io::Result<Vec<Process>> {
         await_programs(&self.init, &self.orders, &self.scope)
     }
 
     /// Returns the pids of the init's descendants.
-    pub fn pids(&self) -> io::Result<Vec<Pid>> {
+    pub(crate) fn pids(&self) -> io::Result<Vec<Pid>> {
         let processes = self.scope.processes()?;
         Ok(processes.iter().map(|process| process.pid).collect())
     }
 
     /// Patches the clocks of programs that are stopped at exec, then resumes them.
-    pub fn patch_clocks_and_resume(&self, clocks: &mut NodeClocks) -> io::Result<()> {
+    pub(crate) fn patch_clocks_and_resume(&self, clocks: &mut NodeClocks) -> io::Result<()> {
         let deadline = Instant::now() + BEGIN_LIMIT;
         while self.init.status().is_none() {
             let processes = self.scope.processes()?;
@@ -120,13 +120,13 @@ impl Life {
 
     /// Waits until any unexpected exit has been reported, so that the report precedes the next
     /// action on the node.
-    pub fn await_report(&self) {
+    pub(crate) fn await_report(&self) {
         // Nothing is ever sent. The wait returns when the sender is dropped.
         let _ = self.reported.recv_timeout(REPORT_LIMIT);
     }
 
     /// Starts a governor if the node has a CPU limit.
-    pub fn govern(&mut self, limits: &NodeLimits) -> io::Result<()> {
+    pub(crate) fn govern(&mut self, limits: &NodeLimits) -> io::Result<()> {
         self.governor = match limits.cpu() {
             Some(cpu) => {
                 let (init, scope) = (self.init.clone(), self.scope.clone());
@@ -138,7 +138,7 @@ impl Life {
     }
 
     /// Kills the init and its descendants, and waits until the init is reaped.
-    pub fn end(&self, disk: Option<&NodeDisk>) -> io::Result<()> {
+    pub(crate) fn end(&self, disk: Option<&NodeDisk>) -> io::Result<()> {
         // When the init of a PID namespace dies, the kernel kills the rest. A plain init kills them
         // itself on SIGHUP.
         let signal = match self.scope {

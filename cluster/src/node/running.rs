@@ -85,7 +85,7 @@ pub(crate) struct Killed {
 }
 
 impl Node {
-    pub fn new(
+    pub(crate) fn new(
         mut spec: NodeSpec,
         mode: Mode,
         host: Entrance,
@@ -121,45 +121,48 @@ impl Node {
     }
 
     /// Sets the commands for later starts, unless the node has versions.
-    pub fn restart_with(&self, mut commands: Vec<NodeCommand>) {
+    pub(crate) fn restart_with(&self, mut commands: Vec<NodeCommand>) {
         commands.iter_mut().for_each(make_path_absolute);
         *self.restarted.lock() = Some(commands);
     }
 
     /// Lets its processes end without a report, now and after every start, until it joins again.
-    pub fn dismiss(&self) {
+    pub(crate) fn dismiss(&self) {
         self.is_dismissed.store(true, Ordering::SeqCst);
         self.expect_end();
     }
 
     /// Adds arguments to the program of every later start, which must keep running again.
-    pub fn join_with(&self, args: Vec<OsString>) {
+    pub(crate) fn join_with(&self, args: Vec<OsString>) {
         *self.join_args.lock() = args;
         self.is_dismissed.store(false, Ordering::SeqCst);
     }
 
     /// Gives the program a variable at every later start. An empty value takes that back.
-    pub fn set_variable(&self, name: &str, value: &str) {
+    pub(crate) fn set_variable(&self, name: &str, value: &str) {
         let mut variables = self.variables.lock();
         variables.insert(name.to_owned(), value.to_owned());
         variables.retain(|_, value| !value.is_empty());
     }
 
     /// Lets the current processes end without a report.
-    pub fn expect_end(&self) {
+    fn expect_end(&self) {
         if let Some(life) = &*self.current.lock() {
             life.is_end_expected.store(true, Ordering::SeqCst);
         }
     }
 
     /// Starts the node's program if it does not run. Returns the pid of its init.
-    pub fn start(&self) -> Result<Pid, ClusterError> {
+    pub(crate) fn start(&self) -> Result<Pid, ClusterError> {
         self.start_as(None)
     }
 
     /// Like `start`, on a simulated machine with this uptime. A running node is left alone. Also
     /// returns the uptime that the program sees, or `None` if it exited at once.
-    pub fn start_booted(&self, uptime: Duration) -> Result<(Pid, Option<Duration>), ClusterError> {
+    pub(crate) fn start_booted(
+        &self,
+        uptime: Duration,
+    ) -> Result<(Pid, Option<Duration>), ClusterError> {
         let init = self.start_as(Some(uptime))?;
         let failed = |error| self.failed("see the uptime of", error);
         let current = self.current.lock();
@@ -225,13 +228,13 @@ impl Node {
 
     /// Kills every process of the node and waits until they are gone. After a power failure, also
     /// discards its unsynced changes.
-    pub fn kill(&self) -> Result<Killed, ClusterError> {
+    pub(crate) fn kill(&self) -> Result<Killed, ClusterError> {
         self.kill_life(&mut self.current.lock())
     }
 
     /// Kills the node for a crash of its disk. If another kill has completed that crash, the node
     /// may run again already, and is left alone.
-    pub fn finish_crash(&self) -> Result<(), ClusterError> {
+    pub(crate) fn finish_crash(&self) -> Result<(), ClusterError> {
         let mut current = self.current.lock();
         if self.disk.as_ref().is_some_and(NodeDisk::is_crashing) {
             self.kill_life(&mut current)?;
@@ -273,12 +276,12 @@ impl Node {
     }
 
     /// Returns the node's FUSE disk, if any.
-    pub fn disk(&self) -> Option<&NodeDisk> {
+    pub(crate) fn disk(&self) -> Option<&NodeDisk> {
         self.disk.as_ref()
     }
 
     /// Sends SIGTERM, then kills any process that is left after `grace` and `on_overdue`.
-    pub fn terminate(
+    pub(crate) fn terminate(
         &self,
         grace: Duration,
         on_overdue: impl FnOnce(),
@@ -326,7 +329,7 @@ impl Node {
     }
 
     /// Stops every process of the node and returns their new states.
-    pub fn pause(&self) -> Result<Vec<Process>, ClusterError> {
+    pub(crate) fn pause(&self) -> Result<Vec<Process>, ClusterError> {
         let current = self.current.lock();
         let life = current
             .as_ref()
@@ -343,7 +346,7 @@ impl Node {
     }
 
     /// Resumes every process of the node and returns them. A dead node has none.
-    pub fn resume(&self) -> Result<Vec<Process>, ClusterError> {
+    pub(crate) fn resume(&self) -> Result<Vec<Process>, ClusterError> {
         match &*self.current.lock() {
             Some(life) if life.init.status().is_none() => life
                 .gate
@@ -354,7 +357,7 @@ impl Node {
     }
 
     /// The node's processes now, without the init.
-    pub fn processes(&self) -> Result<Vec<Process>, ClusterError> {
+    pub(crate) fn processes(&self) -> Result<Vec<Process>, ClusterError> {
         match &*self.current.lock() {
             Some(life) if life.init.status().is_none() => life
                 .scope
@@ -365,7 +368,7 @@ impl Node {
     }
 
     /// Returns the running program, if the node has versions.
-    pub fn running(&self) -> Result<Option<Running>, ClusterError> {
+    pub(crate) fn running(&self) -> Result<Option<Running>, ClusterError> {
         match &*self.current.lock() {
             Some(life) => self
                 .versions
@@ -377,14 +380,14 @@ impl Node {
     }
 
     /// Returns the pid of the node's init, if it runs.
-    pub fn init(&self) -> Option<Pid> {
+    pub(crate) fn init(&self) -> Option<Pid> {
         let current = self.current.lock();
         let init = &current.as_ref()?.init;
         init.status().is_none().then(|| init.pid())
     }
 
     /// Returns the node's exit, if it was started and has exited.
-    pub fn exit(&self) -> Option<NodeExit> {
+    pub(crate) fn exit(&self) -> Option<NodeExit> {
         let current = self.current.lock();
         let life = current.as_ref()?;
         Some(NodeExit {
@@ -395,7 +398,7 @@ impl Node {
     }
 
     /// The last lines that the current process wrote.
-    pub fn last_lines(&self) -> Vec<String> {
+    pub(crate) fn last_lines(&self) -> Vec<String> {
         let current = self.current.lock();
         current
             .as_ref()

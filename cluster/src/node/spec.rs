@@ -90,16 +90,16 @@ pub type Check = Arc<dyn Fn(Ipv4Addr) -> basics::Result<()> + Send + Sync>;
 pub type OnStart = Arc<dyn Fn(&Name, &Entrance) + Send + Sync>;
 
 /// Gets a node that has outlived the time to stop, and its processes, which are killed afterwards.
-pub type OnOverdue = Arc<dyn Fn(&str, &[i32]) + Send + Sync>;
+pub(crate) type OnOverdue = Arc<dyn Fn(&str, &[i32]) + Send + Sync>;
 
 /// What follows the starts and exits of nodes.
 #[derive(Clone, Default)]
-#[non_exhaustive]
 pub struct Supervision {
     /// The nodes that are started again after an exit.
     pub policies: BTreeMap<Name, RestartPolicy>,
     /// Called on every start of a node, also the first.
     pub on_start: Option<OnStart>,
+    /// Called when a node does not stop in time.
     pub on_overdue: Option<OnOverdue>,
 }
 

@@ -42,7 +42,7 @@ pub(crate) struct Running {
 
 impl Versions {
     /// Sets the available versions. The node is assumed to be running the first.
-    pub fn set(&mut self, mut all: Vec<Version>, on_start: StartCallback) {
+    pub(crate) fn set(&mut self, mut all: Vec<Version>, on_start: StartCallback) {
         for version in &mut all {
             version.commands.iter_mut().for_each(make_path_absolute);
         }
@@ -53,7 +53,7 @@ impl Versions {
     }
 
     /// Gives the versions new commands. The same version stays selected.
-    pub fn renew(&mut self, versions: Vec<(String, Vec<NodeCommand>)>) {
+    pub(crate) fn renew(&mut self, versions: Vec<(String, Vec<NodeCommand>)>) {
         let renewed = versions.into_iter().map(|(name, mut commands)| {
             commands.iter_mut().for_each(make_path_absolute);
             Arc::new(Version { name, commands })
@@ -65,7 +65,7 @@ impl Versions {
     }
 
     /// Selects the version for later starts. Returns whether it exists.
-    pub fn choose(&mut self, name: &str) -> bool {
+    pub(crate) fn choose(&mut self, name: &str) -> bool {
         let found = self.all.iter().find(|version| version.name == name);
         if let Some(found) = found {
             self.chosen = Some(found.clone());
@@ -74,13 +74,13 @@ impl Versions {
     }
 
     /// Returns the version for the next start, or `None` if no versions were set.
-    pub fn chosen(&self) -> Option<Arc<Version>> {
+    pub(crate) fn chosen(&self) -> Option<Arc<Version>> {
         self.chosen.clone()
     }
 
     /// Records and reports a start with the chosen version. Call it before launching the node,
     /// which may exit at once.
-    pub fn note_start(&mut self, node: &Name) {
+    pub(crate) fn note_start(&mut self, node: &Name) {
         self.started = self.chosen.clone();
         if let (Some(version), Some(on_start)) = (&self.started, &self.on_start) {
             on_start(node, &version.name);

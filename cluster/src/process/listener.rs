@@ -39,7 +39,7 @@ impl AsFd for Listener {
 
 impl Listener {
     /// Holds these calls of the current thread and of all that it starts, until each is answered.
-    pub fn install(selectors: &[Selector]) -> nix::Result<Self> {
+    pub(crate) fn install(selectors: &[Selector]) -> nix::Result<Self> {
         let mut filter = filter(ARCHITECTURE.ok_or(Errno::ENOSYS)?, selectors);
         let program = libc::sock_fprog {
             len: filter.len() as u16,
@@ -58,7 +58,7 @@ impl Listener {
     }
 
     /// Waits for a call.
-    pub fn receive(&self) -> nix::Result<seccomp_notif> {
+    pub(crate) fn receive(&self) -> nix::Result<seccomp_notif> {
         // SAFETY: the structure has only integers, and is the one that this request fills.
         unsafe {
             let mut call: seccomp_notif = std::mem::zeroed();
@@ -72,7 +72,7 @@ impl Listener {
     }
 
     /// Ends a call with this result. Without one, the kernel makes the call, which needs Linux 5.5.
-    pub fn answer(&self, id: u64, result: Option<nix::Result<()>>) -> nix::Result<()> {
+    pub(crate) fn answer(&self, id: u64, result: Option<nix::Result<()>>) -> nix::Result<()> {
         let mut answer = libc::seccomp_notif_resp {
             id,
             val: 0,
@@ -93,7 +93,7 @@ impl Listener {
     }
 
     /// Ends a call with a new descriptor of this file, and returns its number. Needs Linux 5.14.
-    pub fn answer_with(
+    pub(crate) fn answer_with(
         &self,
         id: u64,
         file: BorrowedFd<'_>,
@@ -112,7 +112,7 @@ impl Listener {
     }
 
     /// Returns whether a call still waits for its answer.
-    pub fn is_waiting(&self, id: u64) -> bool {
+    pub(crate) fn is_waiting(&self, id: u64) -> bool {
         let request = libc::SECCOMP_IOCTL_NOTIF_ID_VALID;
         // SAFETY: this request reads one 64-bit number, which outlives the call.
         unsafe { libc::ioctl(self.0.as_raw_fd(), request, &raw const id) == 0 }

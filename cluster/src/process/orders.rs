@@ -32,19 +32,24 @@ pub(crate) struct Orders(UnixStream);
 
 impl Orders {
     /// Returns the controller's end, and the one that the init inherits.
-    pub fn pair() -> io::Result<(Self, OwnedFd)> {
+    pub(crate) fn pair() -> io::Result<(Self, OwnedFd)> {
         let (ours, theirs) = UnixStream::pair()?;
         ours.set_read_timeout(Some(ANSWER_LIMIT))?;
         theirs.set_nonblocking(true)?;
         Ok((Orders(ours), theirs.into()))
     }
 
-    pub fn inherited(end: OwnedFd) -> Self {
+    pub(crate) fn inherited(end: OwnedFd) -> Self {
         Orders(end.into())
     }
 
     /// Gives an order about the program at this index. Returns its pid as the init sees it.
-    pub fn give(&self, init: &Watched, order: Order, program: u8) -> io::Result<Option<Pid>> {
+    pub(crate) fn give(
+        &self,
+        init: &Watched,
+        order: Order,
+        program: u8,
+    ) -> io::Result<Option<Pid>> {
         (&self.0).write_all(&[order as u8, program])?;
         // The init waits only for signals. This one is harmless even before it does.
         init.signal(Signal::SIGCHLD)?;
@@ -54,7 +59,7 @@ impl Orders {
     }
 
     /// Carries out the orders that have come, without waiting for more.
-    pub fn follow(
+    pub(crate) fn follow(
         &self,
         mut act: impl FnMut(Order, usize) -> io::Result<Option<Pid>>,
     ) -> io::Result<()> {

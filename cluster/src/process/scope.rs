@@ -46,7 +46,7 @@ pub(crate) struct Process {
 
 impl Scope {
     /// Returns the scope of all processes below a node's init.
-    pub fn below(init: Pid, mode: Mode) -> io::Result<Self> {
+    pub(crate) fn below(init: Pid, mode: Mode) -> io::Result<Self> {
         Ok(match mode {
             Mode::Plain => Scope::Descendants { init },
             Mode::Sandbox => Scope::PidNamespace {
@@ -57,7 +57,7 @@ impl Scope {
     }
 
     /// Returns the scope of the program that the node's init knows by this pid.
-    pub fn of_program(&self, inner: Pid) -> io::Result<Option<Self>> {
+    pub(crate) fn of_program(&self, inner: Pid) -> io::Result<Option<Self>> {
         let is_it = |pid: &Pid| match self {
             Scope::PidNamespace { .. } => inner_pid(*pid) == Some(inner),
             _ => *pid == inner,
@@ -67,7 +67,7 @@ impl Scope {
     }
 
     /// The node's processes, without its init.
-    pub fn processes(&self) -> io::Result<Vec<Process>> {
+    pub(crate) fn processes(&self) -> io::Result<Vec<Process>> {
         // A process may have exited since the listing.
         let all: Vec<_> = pids()?.into_iter().filter_map(process).collect();
         let mut members: Vec<Process> = match self {
@@ -88,7 +88,7 @@ impl Scope {
 
     /// Stops every thread of every process with SIGSTOP, including any started meanwhile. Returns the
     /// processes' new states, omitting zombies.
-    pub fn stop_all(&self) -> io::Result<Vec<Process>> {
+    pub(crate) fn stop_all(&self) -> io::Result<Vec<Process>> {
         let begin = Instant::now();
         let mut signalled: Vec<Pid> = Vec::new();
         loop {
@@ -123,7 +123,7 @@ impl Scope {
     }
 
     /// Resumes every process with SIGCONT and returns them.
-    pub fn resume_all(&self) -> io::Result<Vec<Process>> {
+    pub(crate) fn resume_all(&self) -> io::Result<Vec<Process>> {
         for process in self.processes()? {
             send(process.pid, Signal::SIGCONT)?;
         }
@@ -132,7 +132,7 @@ impl Scope {
 
     /// Sends SIGKILL to every process but the init, including any started meanwhile. On return none
     /// will run again, but they may not have exited yet.
-    pub fn sigkill_all(&self) -> io::Result<()> {
+    pub(crate) fn sigkill_all(&self) -> io::Result<()> {
         let begin = Instant::now();
         let mut signalled: Vec<Pid> = Vec::new();
         loop {
@@ -154,7 +154,7 @@ impl Scope {
     }
 
     /// Kills every process but the init. Stops them first, so that none can fork in the meantime.
-    pub fn kill_all(&self) -> io::Result<()> {
+    pub(crate) fn kill_all(&self) -> io::Result<()> {
         // Kill even those that did not stop.
         self.stop_all().or_warn("stop processes before a kill");
         for process in self.processes()? {
@@ -310,7 +310,7 @@ pub(crate) struct Ended {
 }
 
 impl Ended {
-    pub fn evidence(&self) -> Value {
+    pub(crate) fn evidence(&self) -> Value {
         let took_ms = i64::try_from(self.took.as_millis()).unwrap_or(i64::MAX);
         let by = if self.was_killed {
             "SIGKILL"

@@ -43,7 +43,7 @@ pub(crate) struct StageError {
 
 impl StageError {
     /// Reports a missing argument. This happens only when the hidden subcommand is typed by hand.
-    pub fn usage(missing: &str) -> Self {
+    pub(crate) fn usage(missing: &str) -> Self {
         Self {
             message: format!("{SUBCOMMAND} is for internal use: it needs {missing}"),
             code: 2,

@@ -26,7 +26,7 @@ pub(crate) struct Uptime {
 
 impl Uptime {
     /// Returns the offsets of a machine that has this uptime now.
-    pub fn of(uptime: Duration) -> Self {
+    pub(crate) fn of(uptime: Duration) -> Self {
         let uptime_ns = i64::try_from(uptime.as_nanos()).unwrap_or(i64::MAX);
         let ahead = |clock| uptime_ns.saturating_sub(now_ns(clock));
         Uptime {
@@ -36,13 +36,13 @@ impl Uptime {
     }
 
     /// Returns the current simulated uptime.
-    pub fn now(self) -> Duration {
+    pub(crate) fn now(self) -> Duration {
         let shown_ns = now_ns(ClockId::CLOCK_MONOTONIC).saturating_add(self.monotonic_ns);
         Duration::from_nanos(u64::try_from(shown_ns).unwrap_or(0))
     }
 
     /// Reads a process's offsets from the kernel.
-    pub fn of_process(pid: Pid) -> io::Result<Self> {
+    pub(crate) fn of_process(pid: Pid) -> io::Result<Self> {
         let (theirs, ours) = (Uptime::offsets(pid)?, Uptime::offsets("self")?);
         Ok(Uptime {
             monotonic_ns: theirs.monotonic_ns - ours.monotonic_ns,
@@ -72,7 +72,7 @@ impl Uptime {
 
     /// Moves this process and its future children into a time namespace with these offsets. The
     /// process must be single-threaded.
-    pub fn enter(self) -> Result<(), SystemCall> {
+    pub(crate) fn enter(self) -> Result<(), SystemCall> {
         if self == Uptime::default() {
             return Ok(());
         }
@@ -97,12 +97,12 @@ impl Uptime {
     }
 
     /// Formats the offsets as a command-line argument.
-    pub fn to_arg(self) -> String {
+    pub(crate) fn to_arg(self) -> String {
         format!("{},{}", self.monotonic_ns, self.boottime_ns)
     }
 
     /// Parses the output of `to_arg`.
-    pub fn from_arg(arg: &OsStr) -> Option<Self> {
+    pub(crate) fn from_arg(arg: &OsStr) -> Option<Self> {
         let (monotonic, boottime) = arg.to_str()?.split_once(',')?;
         Some(Uptime {
             monotonic_ns: monotonic.parse().ok()?,

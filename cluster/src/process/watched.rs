@@ -45,7 +45,7 @@ impl Watched {
     /// Runs `start` on a new thread, which calls `on_end` once the child is reaped. Also returns
     /// the extra value from `start`. During `start` the child is visible in /proc, even if it exits
     /// at once.
-    pub fn spawn<T: Send + 'static>(
+    pub(crate) fn spawn<T: Send + 'static>(
         thread_name: String,
         start: impl FnOnce() -> io::Result<(Child, T)> + Send + 'static,
         on_end: impl FnOnce(ExitStatus) + Send + 'static,
@@ -69,12 +69,12 @@ impl Watched {
         Ok((Self { pid, end }, found))
     }
 
-    pub fn pid(&self) -> Pid {
+    pub(crate) fn pid(&self) -> Pid {
         self.pid
     }
 
     /// Sends a signal. Returns `false` if the child has exited.
-    pub fn signal(&self, signal: Signal) -> nix::Result<bool> {
+    pub(crate) fn signal(&self, signal: Signal) -> nix::Result<bool> {
         let status = self.end.status.lock();
         if status.is_some() {
             return Ok(false);
@@ -83,12 +83,12 @@ impl Watched {
     }
 
     /// Returns the exit status, if the child has exited.
-    pub fn status(&self) -> Option<ExitStatus> {
+    pub(crate) fn status(&self) -> Option<ExitStatus> {
         *self.end.status.lock()
     }
 
     /// Waits until the child has exited and is reaped.
-    pub fn wait(&self) -> ExitStatus {
+    pub(crate) fn wait(&self) -> ExitStatus {
         let mut status = self.end.status.lock();
         loop {
             if let Some(status) = *status {
@@ -99,7 +99,7 @@ impl Watched {
     }
 
     /// Like `wait`, but returns `None` after `limit`.
-    pub fn wait_within(&self, limit: Duration) -> Option<ExitStatus> {
+    pub(crate) fn wait_within(&self, limit: Duration) -> Option<ExitStatus> {
         let mut status = self.end.status.lock();
         let is_running = |status: &mut Option<_>| status.is_none();
         self.end

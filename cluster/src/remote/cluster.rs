@@ -11,7 +11,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use basics::Error;
-use faults::{Commands, Membership, Name, TargetError, Unavailable};
+use faults::{Name, TargetError, Unavailable};
 use histories::Value;
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
@@ -83,12 +83,7 @@ pub struct Shell {
 impl Shell {
     /// Runs a command and returns its standard output. Fails with a message unless it exits with
     /// status 0 within the limit.
-    pub fn run(&self, words: &[String], limit_ms: u64) -> Result<String, String> {
-        self.run_with(words, Vec::new(), limit_ms)
-    }
-
-    /// Like [`Shell::run`], with these further variables.
-    pub fn run_with(
+    pub fn run(
         &self,
         words: &[String],
         variables: Vec<(String, String)>,
@@ -152,15 +147,7 @@ impl Remote {
     ///
     /// # Errors
     /// Fails if there is no engine or it cannot provide a container. Nothing is left behind.
-    pub fn contain(image: &str, names: &[Name]) -> Result<(Self, Vec<NodePlace>), RemoteError> {
-        Remote::contain_each(&vec![Container::new(image, Vec::new()); names.len()], names)
-    }
-
-    /// Like [`Remote::contain`], with containers that may differ.
-    ///
-    /// # Errors
-    /// As [`Remote::contain`].
-    pub fn contain_each(
+    pub fn contain(
         containers: &[Container],
         names: &[Name],
     ) -> Result<(Self, Vec<NodePlace>), RemoteError> {
@@ -272,16 +259,6 @@ impl Remote {
             true => all.try_for_each(launch),
             false => for_each(all, launch).into_iter().collect(),
         }
-    }
-
-    /// Enables membership changes through the system's own interface.
-    pub fn set_membership(&mut self, membership: Box<dyn Membership + Send + Sync>) {
-        self.interfaces.membership = Ok(membership);
-    }
-
-    /// Makes the system's commands available to faults.
-    pub fn set_commands(&mut self, commands: Box<dyn Commands + Send + Sync>) {
-        self.interfaces.commands = Ok(commands);
     }
 
     /// Returns the error of the first host that stopped answering, if any. Its node's state is then

@@ -26,7 +26,7 @@ pub(super) struct Duplicates {
 
 impl Duplicates {
     /// Replaces all rules at once. `note` records the table before it is made.
-    pub fn set(
+    pub(crate) fn set(
         &mut self,
         table: &str,
         rules: Vec<Shaping>,
@@ -46,7 +46,7 @@ impl Duplicates {
     }
 
     /// Returns the faults in force if another program has removed their rules.
-    pub fn ended_early(&self, table: &str) -> Vec<u64> {
+    pub(crate) fn ended_early(&self, table: &str) -> Vec<u64> {
         match self.counters(table).is_empty() {
             true => self.rules.iter().map(|rule| rule.fault).collect(),
             false => Vec::new(),
@@ -54,7 +54,7 @@ impl Duplicates {
     }
 
     /// Returns what each fault has done so far.
-    pub fn counts(&self, table: &str) -> BTreeMap<u64, RuleCounts> {
+    pub(crate) fn counts(&self, table: &str) -> BTreeMap<u64, RuleCounts> {
         let (mut all, counters) = (self.retired.clone(), self.counters(table));
         for Shaping { fault, .. } in &self.rules {
             let read = |name| counters.get(&format!("{name}{fault}")).unwrap_or(&0);

@@ -27,7 +27,7 @@ impl Host {
     ///
     /// # Errors
     /// There is no ssh, or no such IPv4 address.
-    pub fn resolve(&self) -> Result<Ipv4Addr, RemoteError> {
+    pub(crate) fn resolve(&self) -> Result<Ipv4Addr, RemoteError> {
         if let Some(address) = self.address {
             return Ok(address);
         }

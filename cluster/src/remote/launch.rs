@@ -46,7 +46,6 @@ pub struct RemoteNodes {
 
 /// Further options of nodes on hosts.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct HostOptions {
     /// The commands that each node runs after its last stop.
     pub teardown: Teardown,

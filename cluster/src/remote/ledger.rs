@@ -76,7 +76,7 @@ pub(super) struct Ledger {
 
 impl Ledger {
     /// Creates and locks the ledger in an agent's folder.
-    pub fn create(folder: &Path) -> io::Result<Self> {
+    pub(crate) fn create(folder: &Path) -> io::Result<Self> {
         let mut options = OpenOptions::new();
         let file = options
             .append(true)
@@ -90,7 +90,7 @@ impl Ledger {
     }
 
     /// Appends an undo and syncs it, so that it survives a power loss.
-    pub fn note(&mut self, note: &Note) -> io::Result<()> {
+    pub(crate) fn note(&mut self, note: &Note) -> io::Result<()> {
         let mut line = serde_json::to_vec(note)?;
         line.push(b'\n');
         self.file.write_all(&line)?;
@@ -98,7 +98,7 @@ impl Ledger {
     }
 
     /// Applies it, and removes the folder.
-    pub fn apply(self) -> Healed {
+    pub(crate) fn apply(self) -> Healed {
         let healed = apply(&self.folder);
         drop(self.file);
         healed

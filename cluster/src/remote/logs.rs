@@ -27,7 +27,7 @@ pub(super) struct Logs {
 
 impl Logs {
     /// Starts fetching into `files`, one per log in the agent's order.
-    pub fn fetch(session: Arc<Session>, files: Vec<PathBuf>) -> Result<Self, RemoteError> {
+    pub(crate) fn fetch(session: Arc<Session>, files: Vec<PathBuf>) -> Result<Self, RemoteError> {
         let (stop, stopped) = channel();
         let fetch = move || {
             let mut from = vec![0; files.len()];
@@ -57,7 +57,7 @@ impl Logs {
     }
 
     /// Fetches the rest.
-    pub fn finish(mut self) -> Result<(), RemoteError> {
+    pub(crate) fn finish(mut self) -> Result<(), RemoteError> {
         self.join()
     }
 

@@ -61,7 +61,7 @@ struct Qdisc {
 impl Netem {
     /// Replaces all rules. After an error, none is in force. `note` records a device before it is
     /// changed.
-    pub fn set(
+    pub(crate) fn set(
         &mut self,
         rules: Vec<Shaping>,
         ssh_port: Option<u16>,
@@ -85,7 +85,7 @@ impl Netem {
     }
 
     /// Returns the faults in force if another program has removed their rules.
-    pub fn ended_early(&self) -> Vec<u64> {
+    pub(crate) fn ended_early(&self) -> Vec<u64> {
         match self.is_intact() {
             true => Vec::new(),
             false => self.rules.iter().map(|rule| rule.fault).collect(),
@@ -93,7 +93,7 @@ impl Netem {
     }
 
     /// Returns what each fault has done so far.
-    pub fn counts(&self) -> BTreeMap<u64, RuleCounts> {
+    pub(crate) fn counts(&self) -> BTreeMap<u64, RuleCounts> {
         let mut all = self.retired.clone();
         let listed = self.listed();
         for (device, tree) in &self.trees {

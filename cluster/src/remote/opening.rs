@@ -25,7 +25,7 @@ pub(super) struct Opening {
 
 impl Opening {
     /// Starts the program, and threads that read its output.
-    pub fn start(command: &mut Command, on_life: OnLife) -> io::Result<Self> {
+    pub(crate) fn start(command: &mut Command, on_life: OnLife) -> io::Result<Self> {
         let mut child = command
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
@@ -58,13 +58,13 @@ impl Opening {
     }
 
     /// Returns the next line of startup output. The agent's hello is the last such line.
-    pub fn line(&self, until: Instant) -> Result<String, RecvTimeoutError> {
+    pub(crate) fn line(&self, until: Instant) -> Result<String, RecvTimeoutError> {
         let left = until.saturating_duration_since(Instant::now());
         self.lines.recv_timeout(left)
     }
 
     /// Waits for the agent's hello and skips any earlier lines.
-    pub fn hello(&self, until: Instant) -> Result<Hello, RecvTimeoutError> {
+    pub(crate) fn hello(&self, until: Instant) -> Result<Hello, RecvTimeoutError> {
         loop {
             if let Ok(AgentMessage::Hello(hello)) = serde_json::from_str(&self.line(until)?) {
                 return Ok(hello);
@@ -73,7 +73,7 @@ impl Opening {
     }
 
     /// Waits for the program to exit. Returns its status and its last line of standard error.
-    pub fn ended(&mut self) -> (Option<ExitStatus>, String) {
+    pub(crate) fn ended(&mut self) -> (Option<ExitStatus>, String) {
         let deadline = Instant::now() + LEAVE_LIMIT;
         let mut status = None;
         if let Some(child) = &mut self.child {
@@ -86,7 +86,12 @@ impl Opening {
     }
 
     /// Turns the connection into a session once the agent serves.
-    pub fn serve(mut self, place: Place, folder: String, hello: Hello) -> io::Result<Session> {
+    pub(crate) fn serve(
+        mut self,
+        place: Place,
+        folder: String,
+        hello: Hello,
+    ) -> io::Result<Session> {
         let gone = || io::Error::from(io::ErrorKind::BrokenPipe);
         let child = self.child.take().ok_or_else(gone)?;
         let stdin = self.stdin.take();

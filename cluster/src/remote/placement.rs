@@ -21,7 +21,7 @@ pub(super) struct AddressSet(pub Vec<Ipv4Addr>);
 
 impl AddressSet {
     /// Adds addresses, skipping duplicates.
-    pub fn add(&mut self, addresses: impl IntoIterator<Item = Ipv4Addr>) {
+    pub(crate) fn add(&mut self, addresses: impl IntoIterator<Item = Ipv4Addr>) {
         for address in addresses {
             if !self.0.contains(&address) {
                 self.0.push(address);
@@ -30,7 +30,7 @@ impl AddressSet {
     }
 
     /// Returns the primary address, to which peers connect.
-    pub fn first(&self) -> Option<Ipv4Addr> {
+    pub(crate) fn first(&self) -> Option<Ipv4Addr> {
         self.0.first().copied()
     }
 }
@@ -44,7 +44,7 @@ pub(super) struct Map {
 
 impl Map {
     /// The addresses of a node or of the clients.
-    pub fn of(&self, name: &str) -> Result<&AddressSet, TargetError> {
+    pub(crate) fn of(&self, name: &str) -> Result<&AddressSet, TargetError> {
         if name == CLIENTS {
             return Ok(&self.clients);
         }
@@ -52,7 +52,7 @@ impl Map {
     }
 
     /// Returns a node's index.
-    pub fn place(&self, name: &str) -> Result<usize, TargetError> {
+    pub(crate) fn place(&self, name: &str) -> Result<usize, TargetError> {
         let at = self.nodes.iter().position(|(node, _)| &**node == name);
         at.ok_or_else(|| TargetError(format!("there is no node {name}")))
     }
@@ -61,7 +61,7 @@ impl Map {
     ///
     /// # Errors
     /// A rule names an unknown node, or hosts cannot apply it.
-    pub fn place_rules(&self, rules: &[Rule]) -> Result<Vec<HostRules>, TargetError> {
+    pub(crate) fn place_rules(&self, rules: &[Rule]) -> Result<Vec<HostRules>, TargetError> {
         let mut hosts = vec![HostRules::default(); self.nodes.len()];
         for (at, host) in hosts.iter_mut().enumerate() {
             for rule in rules {
@@ -105,7 +105,7 @@ impl Map {
     }
 
     /// Returns the addresses of the clients and of all nodes but this one.
-    pub fn peers_of(&self, node: &Name) -> Vec<Ipv4Addr> {
+    pub(crate) fn peers_of(&self, node: &Name) -> Vec<Ipv4Addr> {
         let others = self
             .nodes
             .iter()

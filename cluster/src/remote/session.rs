@@ -42,14 +42,14 @@ pub(super) struct Place {
 }
 
 impl Place {
-    pub fn host(host: &str) -> Self {
+    pub(crate) fn host(host: &str) -> Self {
         Place {
             name: format!("host {host}"),
             heal: format!("whitewater heal --hosts {}", basics::shell_word(host)),
         }
     }
 
-    pub fn container(node: &str) -> Self {
+    pub(crate) fn container(node: &str) -> Self {
         Place {
             name: format!("container {node}"),
             heal: "whitewater heal --docker".to_owned(),
@@ -88,7 +88,7 @@ type Waiter = SyncSender<Result<Json>>;
 pub(super) type OnLife = Box<dyn Fn(Life) + Send>;
 
 impl Session {
-    pub fn new(
+    pub(crate) fn new(
         place: Place,
         folder: String,
         hello: Hello,
@@ -109,7 +109,11 @@ impl Session {
 
     /// Sends a request and waits up to `ANSWER_LIMIT` plus `extra` for the answer. A timeout marks
     /// the agent as lost, because the request could still take effect at any time.
-    pub fn ask<T: DeserializeOwned>(&self, ask: Ask, extra: Duration) -> Result<T, RemoteError> {
+    pub(crate) fn ask<T: DeserializeOwned>(
+        &self,
+        ask: Ask,
+        extra: Duration,
+    ) -> Result<T, RemoteError> {
         let id = self.next_id.fetch_add(1, Ordering::Relaxed);
         let (sender, receiver) = sync_channel(1);
         match &mut *self.shared.waiting.lock() {
@@ -148,7 +152,7 @@ impl Session {
     }
 
     /// Asks for something that takes the agent no time. A long wait is recorded as a disturbance.
-    pub fn ask_timed<T: DeserializeOwned>(&self, ask: Ask) -> Result<T, RemoteError> {
+    pub(crate) fn ask_timed<T: DeserializeOwned>(&self, ask: Ask) -> Result<T, RemoteError> {
         let asked = Instant::now();
         let answer = self.ask(ask, Duration::ZERO)?;
         if asked.elapsed() >= SILENCE_MIN {
@@ -159,13 +163,13 @@ impl Session {
     }
 
     /// Returns the disturbances so far.
-    pub fn disturbances(&self) -> Vec<(Instant, String)> {
+    pub(crate) fn disturbances(&self) -> Vec<(Instant, String)> {
         let named = |(at, text): &(Instant, String)| (*at, format!("{}: {text}", self.place.name));
         self.shared.disturbances.lock().iter().map(named).collect()
     }
 
     /// Why the host is lost, if it is.
-    pub fn lost(&self) -> Option<RemoteError> {
+    pub(crate) fn lost(&self) -> Option<RemoteError> {
         let lost = self.shared.lost.lock().clone();
         lost.map(|why| RemoteError::Lost {
             place: self.place.name.clone(),
@@ -181,7 +185,7 @@ impl Session {
     }
 
     /// Asks the agent to clean up and exit. Fails if any change could not be undone.
-    pub fn leave(&self) -> Result<(), RemoteError> {
+    pub(crate) fn leave(&self) -> Result<(), RemoteError> {
         let problems: Vec<String> = self.ask(Ask::Leave, LEAVE_LIMIT)?;
         self.close();
         self.await_end();
@@ -193,7 +197,7 @@ impl Session {
     }
 
     /// Returns an error that occurred at the agent's place.
-    pub fn refused(&self, why: Error) -> RemoteError {
+    pub(crate) fn refused(&self, why: Error) -> RemoteError {
         RemoteError::Refused {
             place: self.place.name.clone(),
             why: why.into(),
@@ -249,11 +253,11 @@ impl Default for Shared {
 
 impl Shared {
     /// Records a disturbance that began at this time.
-    pub fn note(&self, at: Instant, text: String) {
+    pub(crate) fn note(&self, at: Instant, text: String) {
         self.disturbances.lock().push((at, text));
     }
 
-    pub fn answered(&self, id: u64, result: Result<Json>) {
+    pub(crate) fn answered(&self, id: u64, result: Result<Json>) {
         let waiting = match &mut *self.waiting.lock() {
             Some(waiting) => waiting.remove(&id),
             None => None,
@@ -263,7 +267,7 @@ impl Shared {
     }
 
     /// Marks the connection as closed and fails all pending requests.
-    pub fn mark_closed(&self) {
+    pub(crate) fn mark_closed(&self) {
         let stderr = self.last_stderr_line();
         let why = match &*stderr {
             "" => "its agent or the connection to it ended".to_owned(),
@@ -281,7 +285,7 @@ impl Shared {
         self.lost.lock().get_or_insert(why);
     }
 
-    pub fn keep_stderr(&self, mut stderr: ChildStderr) {
+    pub(crate) fn keep_stderr(&self, mut stderr: ChildStderr) {
         let mut buffer = [0; 1024];
         while let Ok(count @ 1..) = stderr.read(&mut buffer) {
             let mut kept = self.stderr.lock();
@@ -292,7 +296,7 @@ impl Shared {
     }
 
     /// Returns the last non-empty line of standard error.
-    pub fn last_stderr_line(&self) -> String {
+    pub(crate) fn last_stderr_line(&self) -> String {
         // Output written just before the exit may not have been read yet.
         let deadline = Instant::now() + POLL * 20;
         while self.stderr.lock().is_empty() && Instant::now() < deadline {

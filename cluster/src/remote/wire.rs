@@ -297,7 +297,7 @@ impl From<Bytes> for String {
 }
 
 impl Exit {
-    pub fn of(exit: &NodeExit) -> Self {
+    pub(crate) fn of(exit: &NodeExit) -> Self {
         use std::os::unix::process::ExitStatusExt;
         Exit {
             status: exit.status.into_raw(),

@@ -41,7 +41,7 @@ pub(crate) struct Turnstile {
 
 impl Turnstile {
     /// Fails on a file system without leases.
-    pub fn new(folder: &Path) -> io::Result<Self> {
+    pub(crate) fn new(folder: &Path) -> io::Result<Self> {
         let leased = lease_next(folder)?;
         fs::rename(folder.join(NEXT), folder.join(OFFERED))?;
         Ok(Turnstile {
@@ -52,7 +52,7 @@ impl Turnstile {
     }
 
     /// Lets a waiting `open` through, if there is one.
-    pub fn turn(&mut self) -> io::Result<()> {
+    pub(crate) fn turn(&mut self) -> io::Result<()> {
         if lease(&self.leased, libc::F_GETLEASE, 0)? == libc::F_RDLCK {
             return Ok(());
         }

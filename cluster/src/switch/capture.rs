@@ -60,7 +60,7 @@ impl std::fmt::Debug for Capture {
 
 impl Capture {
     /// Creates the file and writes its header.
-    pub fn create(spec: &CaptureSpec) -> Result<Self, SystemCall> {
+    pub(crate) fn create(spec: &CaptureSpec) -> Result<Self, SystemCall> {
         let action = || format!("write the capture {}", spec.path.display());
         let file = File::create(&spec.path).call(action())?;
         let zero = SystemTime::now()
@@ -94,7 +94,7 @@ impl<W: Write> Capture<W> {
 
     /// Adds a frame, which starts with an offload header. A write error stops the capture but not
     /// the run.
-    pub fn add(&mut self, interface: Interface, at_ns: u64, frame: &[u8], comment: &str) {
+    pub(crate) fn add(&mut self, interface: Interface, at_ns: u64, frame: &[u8], comment: &str) {
         if self.is_over {
             return;
         }
@@ -113,7 +113,7 @@ impl<W: Write> Capture<W> {
     }
 
     /// Flushes buffered frames to the file.
-    pub fn flush(&mut self) {
+    pub(crate) fn flush(&mut self) {
         self.is_over |= self.file.get_mut().flush().is_err();
     }
 }

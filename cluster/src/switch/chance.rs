@@ -33,13 +33,13 @@ pub(super) struct Chance(u64);
 
 impl Chance {
     /// Ports are named by the last byte of their addresses.
-    pub fn new(seed: u64, from: u8, to: u8, fault: u64) -> Self {
+    pub(crate) fn new(seed: u64, from: u8, to: u8, fault: u64) -> Self {
         let link = u64::from(from) << 8 | u64::from(to);
         Self(mix(mix(mix(seed).wrapping_add(link)).wrapping_add(fault)))
     }
 
     /// Returns 64 random bits for a packet.
-    pub fn bits(self, draw: Draw, packet: u64) -> u64 {
+    pub(crate) fn bits(self, draw: Draw, packet: u64) -> u64 {
         mix(mix(self.0.wrapping_add(draw as u64)).wrapping_add(packet))
     }
 
@@ -58,23 +58,29 @@ impl Chance {
     }
 
     /// Returns true with probability `permille` / 1000.
-    pub fn hits(self, draw: Draw, packet: u64, permille: u32) -> bool {
+    pub(crate) fn hits(self, draw: Draw, packet: u64, permille: u32) -> bool {
         is_in(self.bits(draw, packet), permille)
     }
 
     /// Like `hits`, but repeats the previous packet's result with probability `correlation` / 1000.
-    pub fn hits_in_runs(self, draw: Draw, packet: u64, permille: u32, correlation: u32) -> bool {
+    pub(crate) fn hits_in_runs(
+        self,
+        draw: Draw,
+        packet: u64,
+        permille: u32,
+        correlation: u32,
+    ) -> bool {
         is_in(self.correlated_bits(draw, packet, correlation), permille)
     }
 
     /// Returns a number below `bound`, or 0 if `bound` is 0. It is uniform up to a relative bias
     /// below `bound` / 2^64.
-    pub fn below(self, draw: Draw, packet: u64, bound: u64) -> u64 {
+    pub(crate) fn below(self, draw: Draw, packet: u64, bound: u64) -> u64 {
         scale(self.bits(draw, packet), bound)
     }
 
     /// How long a packet is held, in microseconds; copy 0 is the packet itself.
-    pub fn delay_us(self, packet: u64, copy: u32, delays: &Delays) -> u64 {
+    pub(crate) fn delay_us(self, packet: u64, copy: u32, delays: &Delays) -> u64 {
         let bits = match copy {
             0 => self.correlated_bits(Draw::Delay, packet, delays.correlation_permille),
             _ => self.bits(Draw::CopyDelay, packet.wrapping_add(u64::from(copy) << 48)),

@@ -51,7 +51,7 @@ pub(super) struct Forwarder {
 }
 
 impl Forwarder {
-    pub fn new(shared: Arc<Shared>, stop: Arc<EventFd>) -> Result<Self, SystemCall> {
+    pub(crate) fn new(shared: Arc<Shared>, stop: Arc<EventFd>) -> Result<Self, SystemCall> {
         let epoll = Epoll::new(EpollCreateFlags::EPOLL_CLOEXEC).call("make an epoll")?;
         let watch = |fd: &dyn AsFd, data| {
             epoll
@@ -78,7 +78,7 @@ impl Forwarder {
     }
 
     /// Forwards frames until the stop event fires.
-    pub fn run(mut self) {
+    pub(crate) fn run(mut self) {
         let mut events = [EpollEvent::empty(); 32];
         let mut buffer = vec![0; FRAME_BYTES_MAX];
         let mut behind_since = None;

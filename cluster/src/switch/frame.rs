@@ -53,7 +53,7 @@ pub(super) enum End {
 
 impl End {
     /// Returns this end's address in a frame that [`Packet::parse`] accepts.
-    pub fn address(self, frame: &[u8]) -> Ipv4Addr {
+    pub(crate) fn address(self, frame: &[u8]) -> Ipv4Addr {
         let at = self.offset();
         Ipv4Addr::new(frame[at], frame[at + 1], frame[at + 2], frame[at + 3])
     }
@@ -68,7 +68,7 @@ impl End {
 
 impl Packet {
     /// Reads a frame's headers; `None` where it carries no whole IPv4 packet.
-    pub fn parse(frame: &[u8]) -> Option<Self> {
+    pub(crate) fn parse(frame: &[u8]) -> Option<Self> {
         if frame.get(IP - 2..IP)? != [0x08, 0x00] {
             return None;
         }
@@ -92,13 +92,13 @@ impl Packet {
     }
 
     /// Whether it comes from or goes to one of these ports.
-    pub fn matches_ports(&self, ports: &[u16]) -> bool {
+    pub(crate) fn matches_ports(&self, ports: &[u16]) -> bool {
         self.ports
             .is_some_and(|(from, to)| ports.contains(&from) || ports.contains(&to))
     }
 
     /// Returns the TCP or UDP port of one end.
-    pub fn port(&self, end: End) -> Option<u16> {
+    pub(crate) fn port(&self, end: End) -> Option<u16> {
         self.ports.map(|(source, destination)| match end {
             End::Source => source,
             End::Destination => destination,
@@ -107,7 +107,7 @@ impl Packet {
 
     /// Returns the frame with another address at one end. The checksums change by the difference
     /// (RFC 1624), so a corrupted packet stays corrupted.
-    pub fn readdressed(&self, frame: &[u8], end: End, address: Ipv4Addr) -> Option<Vec<u8>> {
+    pub(crate) fn readdressed(&self, frame: &[u8], end: End, address: Ipv4Addr) -> Option<Vec<u8>> {
         let checksum_at = self.checksum_at()?;
         let change = sum(&(!end.address(frame)).octets()) + sum(&address.octets());
         let mut frame = frame.to_vec();
@@ -123,7 +123,7 @@ impl Packet {
     }
 
     /// Whether it opens a TCP connection.
-    pub fn opens_connection(&self, frame: &[u8]) -> bool {
+    pub(crate) fn opens_connection(&self, frame: &[u8]) -> bool {
         self.protocol == PROTOCOL_TCP
             && self.ports.is_some()
             && frame[self.segment.clone()]
@@ -132,7 +132,7 @@ impl Packet {
     }
 
     /// The payload of a whole TCP segment or UDP datagram.
-    pub fn payload(&self, frame: &[u8]) -> Option<Range<usize>> {
+    pub(crate) fn payload(&self, frame: &[u8]) -> Option<Range<usize>> {
         let bytes = &frame[self.segment.clone()];
         let header_bytes = match self.protocol {
             PROTOCOL_TCP => usize::from(bytes.get(12)? >> 4) * 4,
@@ -145,7 +145,7 @@ impl Packet {
     }
 
     /// Returns whether it carries bytes of an application, as every fragment does.
-    pub fn has_payload(&self, frame: &[u8]) -> bool {
+    pub(crate) fn has_payload(&self, frame: &[u8]) -> bool {
         self.is_fragment || self.payload(frame).is_some()
     }
 
@@ -163,7 +163,7 @@ impl Packet {
     /// Flips the bit that `chance` selects. Without `repair`, the stale checksum lets the
     /// receiver's kernel detect it. With `repair`, the checksum is recomputed, so only the
     /// application can. Returns whether a bit was flipped, which with `repair` requires a payload.
-    pub fn corrupt(&self, frame: &mut [u8], chance: u64, repair: bool) -> bool {
+    pub(crate) fn corrupt(&self, frame: &mut [u8], chance: u64, repair: bool) -> bool {
         let range = if repair {
             self.payload(frame)
         } else {
@@ -337,7 +337,7 @@ pub(super) mod tests {
     const PORTS: (u16, u16) = (40_000, 8_080);
 
     /// A frame of a segment from 10.77.0.1 to 10.77.0.2, all checksums right.
-    pub fn frame(protocol: u8, flags: u8, payload: &[u8]) -> Vec<u8> {
+    pub(crate) fn frame(protocol: u8, flags: u8, payload: &[u8]) -> Vec<u8> {
         let header_bytes = if protocol == PROTOCOL_TCP {
             TCP_HEADER_BYTES
         } else {
@@ -374,11 +374,11 @@ pub(super) mod tests {
         frame
     }
 
-    pub fn udp(payload: &[u8]) -> Vec<u8> {
+    pub(crate) fn udp(payload: &[u8]) -> Vec<u8> {
         frame(PROTOCOL_UDP, 0, payload)
     }
 
-    pub fn syn() -> Vec<u8> {
+    pub(crate) fn syn() -> Vec<u8> {
         frame(PROTOCOL_TCP, SYN, b"")
     }
 

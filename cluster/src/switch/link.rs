@@ -20,21 +20,21 @@ pub struct LinkCounts {
     /// Dropped because the link was cut.
     pub cut: u64,
     /// Answered with a reset instead of forwarded.
-    pub refused: u64,
+    pub(crate) refused: u64,
     /// Dropped by random loss.
-    pub lost: u64,
+    pub(crate) lost: u64,
     /// Sent with a bit inverted.
-    pub corrupted: u64,
+    pub(crate) corrupted: u64,
     /// Sent once more.
-    pub duplicated: u64,
+    pub(crate) duplicated: u64,
     /// Held for a while.
     pub held: u64,
     /// Sent after one that had come later.
     pub reordered: u64,
     /// Dropped because the queue of a speed limit or of the switch was full.
-    pub queue_full: u64,
+    pub(crate) queue_full: u64,
     /// Lost because the receiving end's queue was full, as on any busy network.
-    pub overflowed: u64,
+    pub(crate) overflowed: u64,
 }
 
 /// Why a packet is not forwarded.
@@ -72,27 +72,27 @@ pub(super) struct LinkState {
 }
 
 impl LinkState {
-    pub fn counts(&self) -> LinkCounts {
+    pub(crate) fn counts(&self) -> LinkCounts {
         self.counts
     }
 
-    pub fn has_no_rules(&self) -> bool {
+    pub(crate) fn has_no_rules(&self) -> bool {
         self.rules.is_empty()
     }
 
     /// Whether any rule holds packets.
-    pub fn holds(&self) -> bool {
+    pub(crate) fn holds(&self) -> bool {
         self.rules.iter().any(LinkRule::holds)
     }
 
     /// The number of the next packet.
-    pub fn next_number(&mut self) -> u64 {
+    pub(crate) fn next_number(&mut self) -> u64 {
         self.packets += 1;
         self.packets
     }
 
     /// Replaces the rules. Unchanged rules keep their state. Returns the removed rules' counters.
-    pub fn replace(&mut self, mut fresh: Vec<LinkRule>) -> Vec<(u64, RuleCounts)> {
+    pub(crate) fn replace(&mut self, mut fresh: Vec<LinkRule>) -> Vec<(u64, RuleCounts)> {
         let mut retired = Vec::new();
         for old in std::mem::take(&mut self.rules) {
             match fresh.iter_mut().find(|new| new.is_same_as(&old)) {
@@ -108,7 +108,7 @@ impl LinkState {
         retired
     }
 
-    pub fn rule_counts(&self, fault: u64) -> impl Iterator<Item = &RuleCounts> {
+    pub(crate) fn rule_counts(&self, fault: u64) -> impl Iterator<Item = &RuleCounts> {
         let of_fault = self
             .rules
             .iter()
@@ -116,13 +116,13 @@ impl LinkState {
         of_fault.map(|rule| &rule.counts)
     }
 
-    pub fn counts_of(&mut self, fault: u64) -> Option<&mut RuleCounts> {
+    pub(crate) fn counts_of(&mut self, fault: u64) -> Option<&mut RuleCounts> {
         let rule = self.rules.iter_mut().find(|rule| rule.rule.fault == fault);
         rule.map(|rule| &mut rule.counts)
     }
 
     /// Returns whether a cut now drops a packet that was held.
-    pub fn cuts(&mut self, frame: &[u8], now_ns: u64) -> bool {
+    pub(crate) fn cuts(&mut self, frame: &[u8], now_ns: u64) -> bool {
         if self.rules.is_empty() {
             return false;
         }
@@ -144,7 +144,7 @@ impl LinkState {
     }
 
     /// Applies the rules to a packet. Returns a departure for each copy, or why it is dropped.
-    pub fn judge(
+    pub(crate) fn judge(
         &mut self,
         frame: &mut Cow<'_, [u8]>,
         now_ns: u64,
@@ -220,14 +220,14 @@ impl LinkState {
     }
 
     /// Lets the counted cuts see a frame that is being delivered.
-    pub fn count_delivery(&mut self, frame: &[u8]) {
+    pub(crate) fn count_delivery(&mut self, frame: &[u8]) {
         for rule in &mut self.rules {
             rule.count_delivery(frame);
         }
     }
 
     /// Counts a packet as sent or overflowed. Returns whether a later packet overtook it.
-    pub fn sent(&mut self, number: u64, copy: u32, found_room: bool) -> bool {
+    pub(crate) fn sent(&mut self, number: u64, copy: u32, found_room: bool) -> bool {
         if !found_room {
             self.counts.overflowed += 1;
             return false;
@@ -240,12 +240,12 @@ impl LinkState {
     }
 
     /// Counts a packet that is held.
-    pub fn held(&mut self, copy: u32) {
+    pub(crate) fn held(&mut self, copy: u32) {
         self.counts.held += u64::from(copy == 0);
     }
 
     /// Counts a packet for which the switch's own queue had no room.
-    pub fn found_queue_full(&mut self) {
+    pub(crate) fn found_queue_full(&mut self) {
         self.counts.queue_full += 1;
         if let Some(rule) = self.rules.iter_mut().rev().find(|rule| rule.holds()) {
             rule.counts.overflowed += 1;

@@ -33,7 +33,7 @@ struct Holder {
 
 impl Loopback {
     /// Takes each host's address, and the ports that it listens on.
-    pub fn new(hosts: Vec<(Ipv4Addr, Vec<u16>)>) -> Self {
+    pub(crate) fn new(hosts: Vec<(Ipv4Addr, Vec<u16>)>) -> Self {
         let listening = hosts
             .iter()
             .flat_map(|(_, ports)| ports)
@@ -61,13 +61,13 @@ impl Loopback {
         }
     }
 
-    pub fn ephemeral(&self, host: usize) -> Option<Range<u16>> {
+    pub(crate) fn ephemeral(&self, host: usize) -> Option<Range<u16>> {
         Some(self.holders.get(host)?.ephemeral.clone())
     }
 
     /// Returns the first and last port of each range that leads away from `host`, and where to. A
     /// port that several nodes listen on stays with each of them.
-    pub fn routes(&self, host: usize) -> impl Iterator<Item = (u16, u16, Ipv4Addr)> {
+    pub(crate) fn routes(&self, host: usize) -> impl Iterator<Item = (u16, u16, Ipv4Addr)> {
         let others = self
             .holders
             .iter()
@@ -90,7 +90,7 @@ impl Loopback {
     }
 
     /// Returns the other host to which a port on the loopback of `host` leads, if any.
-    pub fn behind(&self, host: usize, port: u16) -> Option<Ipv4Addr> {
+    pub(crate) fn behind(&self, host: usize, port: u16) -> Option<Ipv4Addr> {
         self.routes(host)
             .find_map(|(first, last, address)| (first..=last).contains(&port).then_some(address))
     }

@@ -17,7 +17,7 @@ pub(super) struct Shared {
 
 impl Shared {
     /// Runs `work` with the state locked, so that no other thread forwards packets.
-    pub fn with_cables<T>(&self, work: impl FnOnce(&mut State, u64, Cables<'_>) -> T) -> T {
+    pub(crate) fn with_cables<T>(&self, work: impl FnOnce(&mut State, u64, Cables<'_>) -> T) -> T {
         let mut state = self.state.lock();
         // Read under the lock, so that it never goes back.
         let now_ns = self.zero.elapsed().as_nanos() as u64;
@@ -27,16 +27,16 @@ impl Shared {
     }
 
     /// Handles a frame that arrived on a link.
-    pub fn offer(&self, link: (usize, usize), frame: &[u8]) {
+    pub(crate) fn offer(&self, link: (usize, usize), frame: &[u8]) {
         self.with_cables(|state, now_ns, cables| state.offer(link, frame, now_ns, cables));
     }
 
-    pub fn release_due(&self) {
+    pub(crate) fn release_due(&self) {
         self.with_cables(State::release_due);
     }
 
     /// Flushes the capture. Returns the next release time and the current time.
-    pub fn finish_turn(&self) -> (Option<u64>, u64) {
+    pub(crate) fn finish_turn(&self) -> (Option<u64>, u64) {
         self.with_cables(|state, now_ns, _| {
             state.flush_capture();
             (state.table.next_release_ns(), now_ns)

@@ -55,7 +55,7 @@ impl PartialOrd for Entry {
 
 impl Queue {
     /// Holds a packet; `false` where there is no room.
-    pub fn push(&mut self, held: Held) -> bool {
+    pub(crate) fn push(&mut self, held: Held) -> bool {
         let bytes = cost(&held);
         if self.bytes + bytes > HELD_BYTES_MAX {
             return false;
@@ -70,7 +70,7 @@ impl Queue {
     }
 
     /// Removes and returns the earliest packet if it is due.
-    pub fn pop_due(&mut self, now_ns: u64) -> Option<Held> {
+    pub(crate) fn pop_due(&mut self, now_ns: u64) -> Option<Held> {
         if self.next_release_ns()? > now_ns {
             return None;
         }
@@ -80,12 +80,12 @@ impl Queue {
     }
 
     /// Returns the earliest release time.
-    pub fn next_release_ns(&self) -> Option<u64> {
+    pub(crate) fn next_release_ns(&self) -> Option<u64> {
         self.heap.peek().map(|Reverse(entry)| entry.held.release_ns)
     }
 
     /// Removes and returns all matching packets, in release order.
-    pub fn take(&mut self, is_wanted: impl Fn(&Held) -> bool) -> Vec<Held> {
+    pub(crate) fn take(&mut self, is_wanted: impl Fn(&Held) -> bool) -> Vec<Held> {
         let all = std::mem::take(&mut self.heap).into_vec();
         let (mut taken, kept): (Vec<_>, Vec<_>) = all
             .into_iter()

@@ -28,7 +28,7 @@ unsafe impl Send for Ring {}
 impl Ring {
     /// Gives a packet socket a ring of `mib` MiB. Returns `None`, and leaves the socket as it was,
     /// if the kernel refuses.
-    pub fn attach(socket: &OwnedFd, mib: usize) -> nix::Result<Option<Self>> {
+    pub(crate) fn attach(socket: &OwnedFd, mib: usize) -> nix::Result<Option<Self>> {
         let request = libc::tpacket_req {
             tp_block_size: BLOCK_BYTES as u32,
             tp_block_nr: mib as u32,
@@ -63,12 +63,12 @@ impl Ring {
         }))
     }
 
-    pub fn slots(&self) -> usize {
+    pub(crate) fn slots(&self) -> usize {
         self.blocks * SLOTS_PER_BLOCK
     }
 
     /// Acts like a non-blocking read(2) on the socket.
-    pub fn read(&mut self, buffer: &mut [u8]) -> nix::Result<usize> {
+    pub(crate) fn read(&mut self, buffer: &mut [u8]) -> nix::Result<usize> {
         let offset =
             self.next / SLOTS_PER_BLOCK * BLOCK_BYTES + self.next % SLOTS_PER_BLOCK * SLOT_BYTES;
         let slot = self.start.wrapping_add(offset);

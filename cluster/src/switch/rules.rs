@@ -131,7 +131,7 @@ impl LinkRule {
     }
 
     /// Whether it may hold packets.
-    pub fn holds(&self) -> bool {
+    pub(crate) fn holds(&self) -> bool {
         use Treatment::{Delay, Duplicate, Limit, Reorder};
         matches!(
             self.rule.treatment,
@@ -203,7 +203,7 @@ impl LinkRule {
 
     /// Returns when a packet of this size, ready at `ready_ns`, clears the rate limit. Returns
     /// `None` if it would wait too long.
-    pub fn pass_limit(
+    pub(crate) fn pass_limit(
         &mut self,
         bytes: usize,
         ready_ns: u64,

@@ -27,7 +27,7 @@ pub(crate) enum Order {
 }
 
 impl Order {
-    pub fn give<T: DeserializeOwned>(&self) -> Result<T> {
+    pub(crate) fn give<T: DeserializeOwned>(&self) -> Result<T> {
         Request::Switch(json!(self)).ask()
     }
 }

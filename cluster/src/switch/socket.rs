@@ -89,12 +89,12 @@ impl PortSocket {
         })
     }
 
-    pub fn buffer_bytes(&self) -> usize {
+    pub(crate) fn buffer_bytes(&self) -> usize {
         self.buffer_bytes
     }
 
     /// The next frame with its offload header; `None` if there is none now.
-    pub fn receive<'b>(&self, buffer: &'b mut [u8]) -> Option<&'b [u8]> {
+    pub(crate) fn receive<'b>(&self, buffer: &'b mut [u8]) -> Option<&'b [u8]> {
         loop {
             let outcome = match &self.ring {
                 Some(ring) => ring.lock().read(buffer),
@@ -114,7 +114,7 @@ impl PortSocket {
     }
 
     /// Sends a frame with its offload header. Returns whether there was room for it.
-    pub fn send(&self, frame: &[u8]) -> bool {
+    pub(crate) fn send(&self, frame: &[u8]) -> bool {
         loop {
             match write(&self.socket, frame) {
                 Ok(_) => return true,
@@ -127,7 +127,7 @@ impl PortSocket {
 
 impl PortSocket {
     /// Returns how many frames overflowed the buffer or were unreadable since the last call.
-    pub fn take_missed(&self) -> nix::Result<u64> {
+    pub(crate) fn take_missed(&self) -> nix::Result<u64> {
         let mut statistics = libc::tpacket_stats {
             tp_packets: 0,
             tp_drops: 0,

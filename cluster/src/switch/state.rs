@@ -33,7 +33,7 @@ pub(super) struct State {
 
 impl State {
     /// All links forward at first. `seed` determines all random decisions.
-    pub fn new(
+    pub(crate) fn new(
         ports: Vec<(String, u8)>,
         seed: u64,
         capture: Option<&CaptureSpec>,
@@ -65,7 +65,7 @@ impl State {
     }
 
     /// Replaces all rules. Links are given as pairs of port indexes.
-    pub fn set_rules(&mut self, rules: &[Placed<usize>], now_ns: u64, cables: Cables<'_>) {
+    pub(crate) fn set_rules(&mut self, rules: &[Placed<usize>], now_ns: u64, cables: Cables<'_>) {
         let count = self.ports.len();
         let mut by_link: Vec<Vec<LinkRule>> = vec![Vec::new(); count * count];
         for (rule, links) in rules {
@@ -83,17 +83,23 @@ impl State {
     }
 
     /// Handles a frame that arrived on a link.
-    pub fn offer(&mut self, link: (usize, usize), frame: &[u8], now_ns: u64, cables: Cables<'_>) {
+    pub(crate) fn offer(
+        &mut self,
+        link: (usize, usize),
+        frame: &[u8],
+        now_ns: u64,
+        cables: Cables<'_>,
+    ) {
         let (table, mut out) = self.open(now_ns, cables);
         table.offer(link, frame, now_ns, &mut out);
     }
 
-    pub fn release_due(&mut self, now_ns: u64, cables: Cables<'_>) {
+    pub(crate) fn release_due(&mut self, now_ns: u64, cables: Cables<'_>) {
         let (table, mut out) = self.open(now_ns, cables);
         table.release_due(now_ns, &mut out);
     }
 
-    pub fn flush_capture(&mut self) {
+    pub(crate) fn flush_capture(&mut self) {
         self.capture.iter_mut().for_each(Capture::flush);
     }
 }

@@ -32,7 +32,7 @@ pub(super) struct Table {
 
 impl Table {
     /// Creates a table without rules.
-    pub fn new(ports: usize) -> Self {
+    pub(crate) fn new(ports: usize) -> Self {
         Self {
             ports,
             links: (0..ports * ports).map(|_| LinkState::default()).collect(),
@@ -43,7 +43,7 @@ impl Table {
 
     /// Replaces all rules at once. Releases the held packets of links that no longer have a rule
     /// that holds packets.
-    pub fn replace(
+    pub(crate) fn replace(
         &mut self,
         mut rules: impl FnMut(usize, usize) -> Vec<LinkRule>,
         now_ns: u64,
@@ -61,7 +61,7 @@ impl Table {
     }
 
     /// Applies the rules to an incoming packet, and sends all packets that are due.
-    pub fn offer(
+    pub(crate) fn offer(
         &mut self,
         (from, to): (usize, usize),
         frame: &[u8],
@@ -120,14 +120,14 @@ impl Table {
     }
 
     /// Sends the held packets that are due.
-    pub fn release_due(&mut self, now_ns: u64, out: &mut impl Output) {
+    pub(crate) fn release_due(&mut self, now_ns: u64, out: &mut impl Output) {
         while let Some(held) = self.queue.pop_due(now_ns) {
             self.release(held, now_ns, out);
         }
     }
 
     /// Returns the earliest release time of a held packet.
-    pub fn next_release_ns(&self) -> Option<u64> {
+    pub(crate) fn next_release_ns(&self) -> Option<u64> {
         self.queue.next_release_ns()
     }
 
@@ -148,12 +148,12 @@ impl Table {
         }
     }
 
-    pub fn counts(&self, from: usize, to: usize) -> LinkCounts {
+    pub(crate) fn counts(&self, from: usize, to: usize) -> LinkCounts {
         self.links[from * self.ports + to].counts()
     }
 
     /// Sums a fault's counters over all links.
-    pub fn rule_counts(&self, fault: u64) -> RuleCounts {
+    pub(crate) fn rule_counts(&self, fault: u64) -> RuleCounts {
         let mut sum = self.retired.get(&fault).copied().unwrap_or_default();
         for counts in self.links.iter().flat_map(|link| link.rule_counts(fault)) {
             add_counts(&mut sum, counts);

@@ -26,7 +26,13 @@ struct Moved {
 
 impl Translation {
     /// Takes in that the node at `port` has moved.
-    pub fn set(&mut self, port: usize, first: Ipv4Addr, current: Ipv4Addr, is_outsider: Vec<bool>) {
+    pub(crate) fn set(
+        &mut self,
+        port: usize,
+        first: Ipv4Addr,
+        current: Ipv4Addr,
+        is_outsider: Vec<bool>,
+    ) {
         self.is_outsider = is_outsider;
         let led = BTreeSet::new();
         (self.moved).insert(
@@ -40,7 +46,7 @@ impl Translation {
     }
 
     /// Returns the frame as its receiver must see it, or `None` if it stays as it is.
-    pub fn apply(&mut self, from: usize, to: usize, frame: &[u8]) -> Option<Vec<u8>> {
+    pub(crate) fn apply(&mut self, from: usize, to: usize, frame: &[u8]) -> Option<Vec<u8>> {
         if *self.is_outsider.get(from)? {
             let (node, packet) = (self.moved.get_mut(&to)?, Packet::parse(frame)?);
             let socket = (from, packet.port(End::Source)?);

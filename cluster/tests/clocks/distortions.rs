@@ -15,7 +15,7 @@ use crate::support::{Started, eventually};
 
 /// Moves the clock an hour ahead, an hour behind and back, for each language and linking mode.
 /// Checks that the vDSO is restored byte for byte.
-pub fn check_programs(mode: Mode) {
+pub(crate) fn check_programs(mode: Mode) {
     let folder = tempfile::tempdir().unwrap();
     let (languages, commands): (Vec<_>, Vec<_>) = programs(folder.path())
         .into_iter()
@@ -63,7 +63,7 @@ pub fn check_programs(mode: Mode) {
     }
 }
 
-pub fn each_distortion_has_its_documented_effect() {
+pub(crate) fn each_distortion_has_its_documented_effect() {
     let Some(started) = running() else {
         return;
     };

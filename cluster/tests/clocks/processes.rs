@@ -19,7 +19,7 @@ use super::{
 use crate::support::{LIMIT, OWN, ProcessStat, eventually, states};
 
 /// Forked children inherit the distortion. After an exec it is applied again.
-pub fn children_have_the_clocks_of_their_parents() {
+pub(crate) fn children_have_the_clocks_of_their_parents() {
     let Some(program) = compile_clock() else {
         return;
     };
@@ -62,7 +62,7 @@ pub fn children_have_the_clocks_of_their_parents() {
 
 /// A process in vfork(2) cannot be stopped, and its child runs in its memory: they are changed as
 /// one.
-pub fn processes_that_share_memory_are_changed_together() {
+pub(crate) fn processes_that_share_memory_are_changed_together() {
     let Some(program) = compile_clock() else {
         return;
     };
@@ -87,7 +87,7 @@ pub fn processes_that_share_memory_are_changed_together() {
 }
 
 /// A node that is started again never sees the true time.
-pub fn check_restart(mode: Mode) {
+pub(crate) fn check_restart(mode: Mode) {
     let Some(program) = compile("clock", CLOCK_C, &["-static"]) else {
         return;
     };
@@ -130,7 +130,7 @@ pub fn check_restart(mode: Mode) {
 }
 
 /// A process stays stopped after a clock change, whether it was stopped before or during it.
-pub fn a_stopped_node_stays_stopped() {
+pub(crate) fn a_stopped_node_stays_stopped() {
     let Some(started) = running() else {
         return;
     };
@@ -182,7 +182,7 @@ pub fn a_stopped_node_stays_stopped() {
 }
 
 /// A process with another tracer gives a clear error and stays unchanged.
-pub fn a_traced_process_is_refused() {
+pub(crate) fn a_traced_process_is_refused() {
     let Some(started) = running() else {
         return;
     };

@@ -13,10 +13,10 @@ use super::{now_us, reports, start_one};
 use crate::support::{Started, eventually, park};
 
 /// The source of the C test program.
-pub const CLOCK_C: &str = include_str!("clock.c");
+pub(crate) const CLOCK_C: &str = include_str!("clock.c");
 
 /// The Rust test program.
-pub fn program() -> ExitCode {
+pub(crate) fn program() -> ExitCode {
     use nix::time::{ClockId, clock_gettime};
     let monotonic = || clock_gettime(ClockId::CLOCK_MONOTONIC).unwrap();
     for _ in 0..4 {
@@ -34,7 +34,7 @@ pub fn program() -> ExitCode {
 }
 
 /// Compiles a test program. Reports a skip if that fails.
-pub fn compile(source: &str, text: &str, arguments: &[&str]) -> Option<PathBuf> {
+pub(crate) fn compile(source: &str, text: &str, arguments: &[&str]) -> Option<PathBuf> {
     // Kept for as long as nodes may run it; everything temporary is removed in the end.
     let folder = tempfile::tempdir().unwrap().keep();
     fs::set_permissions(&folder, fs::Permissions::from_mode(0o755)).unwrap();
@@ -54,12 +54,12 @@ pub fn compile(source: &str, text: &str, arguments: &[&str]) -> Option<PathBuf> 
 }
 
 /// Compiles the C test program. Returns `None` if that fails.
-pub fn compile_clock() -> Option<PathBuf> {
+pub(crate) fn compile_clock() -> Option<PathBuf> {
     compile("clock", CLOCK_C, &[])
 }
 
 /// Starts the C program and waits for its first report. Returns `None` if it cannot be compiled.
-pub fn running() -> Option<Started> {
+pub(crate) fn running() -> Option<Started> {
     let started = start_one(Mode::Sandbox, plain_command(&compile_clock()?, &[]));
     eventually("it runs", || !reports(&started, "n1").is_empty());
     Some(started)
@@ -67,7 +67,7 @@ pub fn running() -> Option<Started> {
 
 /// Builds a Go program with default options. Do this before timing matters, because a cold cache is
 /// slow. The cache is in our own folder, since the user may have no home.
-pub fn build_go(source: &Path) -> Option<PathBuf> {
+pub(crate) fn build_go(source: &Path) -> Option<PathBuf> {
     let folder = tempfile::tempdir().unwrap().keep();
     fs::set_permissions(&folder, fs::Permissions::from_mode(0o755)).unwrap();
     let program = folder.join("clock-go");
@@ -93,7 +93,11 @@ fn skip<T>(program: &str, why: &str) -> Option<T> {
 }
 
 /// Returns a command for an interpreter, if it is installed and works.
-pub fn interpreter(program: &str, version: &str, arguments: &[&Path]) -> Option<NodeCommand> {
+pub(crate) fn interpreter(
+    program: &str,
+    version: &str,
+    arguments: &[&Path],
+) -> Option<NodeCommand> {
     let mut command = Command::new(program);
     let tried = command
         .arg(version)
@@ -113,7 +117,7 @@ pub fn interpreter(program: &str, version: &str, arguments: &[&Path]) -> Option<
     })
 }
 
-pub fn plain_command(program: &Path, arguments: &[&str]) -> NodeCommand {
+pub(crate) fn plain_command(program: &Path, arguments: &[&str]) -> NodeCommand {
     NodeCommand {
         program: program.to_owned(),
         args: arguments.iter().map(Into::into).collect(),
@@ -122,7 +126,7 @@ pub fn plain_command(program: &Path, arguments: &[&str]) -> NodeCommand {
 }
 
 /// Attaches to a process as a debugger would.
-pub fn trace(pid: &str) -> ExitCode {
+pub(crate) fn trace(pid: &str) -> ExitCode {
     let nothing = std::ptr::null_mut::<libc::c_void>();
     let pid: libc::pid_t = pid.parse().unwrap();
     // SAFETY: takes no address and no data.

@@ -13,13 +13,13 @@ use crate::support::{eventually, succeed};
 /// seconds when all its threads read clocks.
 const CHANGES: usize = 60;
 
-pub fn clocks_are_read_while_they_change() {
+pub(crate) fn clocks_are_read_while_they_change() {
     let text = include_str!("stress.c");
     check_unharmed(("stress", text), &[], Clock::Realtime, CHANGES);
     check_unharmed(("stress", text), &["rest"], Clock::Monotonic, CHANGES);
 }
 
-pub fn calls_and_signals_are_not_disturbed() {
+pub(crate) fn calls_and_signals_are_not_disturbed() {
     let text = include_str!("calls.c");
     check_unharmed(("calls", text), &[], Clock::Monotonic, CHANGES);
 }
@@ -75,7 +75,7 @@ fn check_unharmed((name, text): (&str, &str), args: &[&str], clock: Clock, chang
 }
 
 /// A controller that changes clocks forever.
-pub fn hold() -> ExitCode {
+pub(crate) fn hold() -> ExitCode {
     succeed(|| {
         let Some(program) = compile_clock() else {
             panic!("no compiler");

@@ -10,17 +10,17 @@ use crate::shell::Shell;
 use crate::support::{ProcessStat, Started, eventually};
 
 /// One node with a FUSE disk and a shell.
-pub struct Node {
+pub(crate) struct Node {
     pub started: Started,
     pub shell: Shell,
 }
 
 impl Node {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self::with(ClusterOptions::default())
     }
 
-    pub fn with(options: ClusterOptions) -> Self {
+    pub(crate) fn with(options: ClusterOptions) -> Self {
         let readiness = Readiness::Started;
         let started = Started::on_disks(Mode::Sandbox, &["n1"], &["shell"], &readiness, options);
         let shell = Shell::new(&started.folder.path().join("n1"));
@@ -28,36 +28,36 @@ impl Node {
         Node { started, shell }
     }
 
-    pub fn cluster(&self) -> &Cluster {
+    pub(crate) fn cluster(&self) -> &Cluster {
         self.started.cluster()
     }
 
-    pub fn disks(&self) -> &dyn Disks {
+    pub(crate) fn disks(&self) -> &dyn Disks {
         self.cluster().disks().unwrap()
     }
 
-    pub fn restart(&self) {
+    pub(crate) fn restart(&self) {
         self.cluster().start("n1").unwrap();
     }
 
     /// Cuts the power, starts the node again, and gives the evidence.
-    pub fn lose_power(&self) -> Value {
+    pub(crate) fn lose_power(&self) -> Value {
         let evidence = self.disks().lose_power("n1", 0).unwrap();
         self.restart();
         evidence
     }
 
-    pub fn impose(&self, fault: u64, rule: DiskRule) {
+    pub(crate) fn impose(&self, fault: u64, rule: DiskRule) {
         self.disks().impose("n1", fault, &rule).unwrap();
     }
 
-    pub fn lift(&self, fault: u64) -> Value {
+    pub(crate) fn lift(&self, fault: u64) -> Value {
         self.disks().lift("n1", fault).unwrap()
     }
 
     /// Waits until the node sleeps in an fsync and the disk has seen the request. The kernel wakes
     /// the FUSE threads before the node sleeps, so they have seen it once they sleep again.
-    pub fn await_fsync(&self) {
+    pub(crate) fn await_fsync(&self) {
         let pid = self.cluster().node_pids("n1").unwrap()[0];
         let call = format!("{} ", libc::SYS_fsync);
         eventually("the fsync has begun", || {
@@ -69,7 +69,7 @@ impl Node {
     }
 
     /// Sends a command that crashes the node, and waits until the node is dead.
-    pub fn crash_on(&self, command: &str) {
+    pub(crate) fn crash_on(&self, command: &str) {
         let number = self.shell.begin(command);
         eventually("the node is dead", || {
             self.cluster().node_pids("n1").unwrap().is_empty()

@@ -11,7 +11,7 @@ use super::probe::Probe;
 use super::{CUT, n1_to_n2, rule, seeded};
 use crate::support::{Started, eventually};
 
-pub fn a_capture_has_every_frame() {
+pub(crate) fn a_capture_has_every_frame() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("capture.pcapng");
     let spec = NetworkSpec {

@@ -9,7 +9,7 @@ use super::{n1_to_n2, on_both_backends, rule, seeded};
 use crate::inside::{connect, receive};
 use crate::support::{LIMIT, PORT, Started};
 
-pub fn new_connections_are_refused() {
+pub(crate) fn new_connections_are_refused() {
     let outcomes = |permille| {
         let started = Started::on(seeded(11), &["n1", "n2"]);
         let cluster = started.cluster();
@@ -50,7 +50,7 @@ pub fn new_connections_are_refused() {
     assert_eq!(outcomes(500), some, "the same seed refuses the same");
 }
 
-pub fn live_connections_are_reset() {
+pub(crate) fn live_connections_are_reset() {
     on_both_backends(&["n1", "n2", "n3"], |cluster| {
         let network = cluster.network().unwrap();
         if let Err(unavailable) = network.can(NetworkAbility::ResetConnections) {

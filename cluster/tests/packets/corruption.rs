@@ -37,7 +37,7 @@ fn echoed(cluster: &Cluster, sent: &[u8]) -> Vec<u8> {
     })
 }
 
-pub fn the_receiver_drops_corrupted_packets() {
+pub(crate) fn the_receiver_drops_corrupted_packets() {
     let corrupt = |permille| Treatment::Corrupt {
         permille,
         checksums: Checksums::Wrong,
@@ -61,7 +61,7 @@ pub fn the_receiver_drops_corrupted_packets() {
     assert!(network.counts(2).affected > 0);
 }
 
-pub fn the_application_gets_corrupted_packets_with_good_checksums() {
+pub(crate) fn the_application_gets_corrupted_packets_with_good_checksums() {
     let corrupt = |permille| Treatment::Corrupt {
         permille,
         checksums: Checksums::Repaired,

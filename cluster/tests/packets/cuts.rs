@@ -12,7 +12,7 @@ use super::{CUT, on_both_backends, rule};
 use crate::inside::{check_datagram, connect, link, receive, udp};
 use crate::support::{PORT, eventually};
 
-pub fn a_cut_is_one_way_and_reaches_established_connections() {
+pub(crate) fn a_cut_is_one_way_and_reaches_established_connections() {
     on_both_backends(&["n1", "n2", "n3"], |cluster| {
         let network = cluster.network().unwrap();
         let mut stream = connect(cluster, CLIENTS, "n1");
@@ -44,7 +44,7 @@ pub fn a_cut_is_one_way_and_reaches_established_connections() {
     });
 }
 
-pub fn only_links_that_exist_can_be_cut() {
+pub(crate) fn only_links_that_exist_can_be_cut() {
     on_both_backends(&["n1", "n2"], |cluster| {
         let network = cluster.network().unwrap();
         network
@@ -72,7 +72,7 @@ pub fn only_links_that_exist_can_be_cut() {
 }
 
 /// Sends a datagram on every link. Those that are cut are counted, exactly, and all others arrive.
-pub fn each_partition_shape_cuts_exactly_its_links() {
+pub(crate) fn each_partition_shape_cuts_exactly_its_links() {
     let names = ["n1", "n2", "n3", "n4", "n5"];
     on_both_backends(&names, |cluster| {
         let network = cluster.network().unwrap();
@@ -134,7 +134,7 @@ fn exchange(sockets: &[(Name, UdpSocket)], dropped: impl Fn() -> u64) -> BTreeSe
     arrived
 }
 
-pub fn a_cut_can_be_limited_to_a_port() {
+pub(crate) fn a_cut_can_be_limited_to_a_port() {
     on_both_backends(&["n1", "n2"], |cluster| {
         let network = cluster.network().unwrap();
         let sockets = ["n1", "n1", "n2", "n2"].map(|node| udp(cluster, node));
@@ -164,7 +164,7 @@ pub fn a_cut_can_be_limited_to_a_port() {
     });
 }
 
-pub fn a_cut_can_flap() {
+pub(crate) fn a_cut_can_flap() {
     on_both_backends(&["n1", "n2"], |cluster| {
         let network = cluster.network().unwrap();
         let (from, to) = (udp(cluster, "n1"), udp(cluster, "n2"));

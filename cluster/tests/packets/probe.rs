@@ -12,7 +12,7 @@ use crate::inside::udp;
 use crate::support::LIMIT;
 
 /// Numbered datagrams from one node to another, received by a thread of their own.
-pub struct Probe {
+pub(crate) struct Probe {
     from: UdpSocket,
     pub to: SocketAddr,
     received: Receiver<(Instant, Vec<u8>)>,
@@ -20,7 +20,7 @@ pub struct Probe {
 }
 
 impl Probe {
-    pub fn new(cluster: &Cluster, from: &str, to: &str) -> Self {
+    pub(crate) fn new(cluster: &Cluster, from: &str, to: &str) -> Self {
         let socket = udp(cluster, to);
         // The default buffer holds under 300 datagrams, too few if the receiver is not scheduled.
         setsockopt(&socket, sockopt::RcvBuf, &(4 << 20)).unwrap();
@@ -46,7 +46,7 @@ impl Probe {
     }
 
     /// Sends `count` datagrams of this size, each starting with its number.
-    pub fn send(&mut self, count: u32, bytes: usize) {
+    pub(crate) fn send(&mut self, count: u32, bytes: usize) {
         for _ in 0..count {
             let mut datagram = self.sent.to_be_bytes().to_vec();
             datagram.resize(bytes, 0x55);
@@ -60,7 +60,7 @@ impl Probe {
     }
 
     /// Receives `count` datagrams and asserts that no more arrive shortly after.
-    pub fn receive(&self, count: u64) -> Vec<(Instant, Vec<u8>)> {
+    pub(crate) fn receive(&self, count: u64) -> Vec<(Instant, Vec<u8>)> {
         let next = |_| self.received.recv_timeout(LIMIT).unwrap();
         let received: Vec<_> = (0..count).map(next).collect();
         let more = self.received.recv_timeout(Duration::from_millis(50));
@@ -68,7 +68,7 @@ impl Probe {
         received
     }
 
-    pub fn numbers(&self, count: u64) -> Vec<u32> {
+    pub(crate) fn numbers(&self, count: u64) -> Vec<u32> {
         self.receive(count)
             .iter()
             .map(|(_, bytes)| number(bytes))

@@ -12,7 +12,7 @@ use super::{n1_to_n2, rule, seeded, treated};
 use crate::inside::{connect, link, receive};
 use crate::support::{Started, eventually};
 
-pub fn losses_are_determined_by_the_seed() {
+pub(crate) fn losses_are_determined_by_the_seed() {
     let lost = |seed, correlation_permille| {
         let treatment = Treatment::Lose {
             permille: 300,
@@ -52,7 +52,7 @@ fn delays(mean_ms: u64, jitter_ms: u64, keep_order: bool) -> Treatment {
     })
 }
 
-pub fn delays_hold_only_their_own_packets() {
+pub(crate) fn delays_hold_only_their_own_packets() {
     let started = Started::on(seeded(3), &["n1", "n2"]);
     let cluster = started.cluster();
     let network = cluster.network().unwrap();
@@ -99,7 +99,7 @@ pub fn delays_hold_only_their_own_packets() {
     assert!(begin.elapsed() >= Duration::from_millis(160));
 }
 
-pub fn jitter_reorders_unless_order_is_kept() {
+pub(crate) fn jitter_reorders_unless_order_is_kept() {
     for keep_order in [false, true] {
         let (started, probe, counts) = treated(4, delays(30, 30, keep_order), 200);
         let arrived = probe.numbers(200);
@@ -112,7 +112,7 @@ pub fn jitter_reorders_unless_order_is_kept() {
     }
 }
 
-pub fn duplicates_arrive_twice() {
+pub(crate) fn duplicates_arrive_twice() {
     for apart_us in [0, 30_000] {
         let treatment = Treatment::Duplicate {
             permille: 400,
@@ -129,7 +129,7 @@ pub fn duplicates_arrive_twice() {
     }
 }
 
-pub fn held_packets_are_overtaken() {
+pub(crate) fn held_packets_are_overtaken() {
     let treatment = Treatment::Reorder {
         permille: 100,
         hold_us: 20_000,
@@ -143,7 +143,7 @@ pub fn held_packets_are_overtaken() {
     assert_eq!(network.counts(1).overtaken, overtaken);
 }
 
-pub fn a_speed_limit_lets_packets_wait_and_overflow() {
+pub(crate) fn a_speed_limit_lets_packets_wait_and_overflow() {
     // A datagram of 458 bytes is a frame of 500: 40 ms at 100 kbit/s.
     let started = Started::on(seeded(9), &["n1", "n2"]);
     let cluster = started.cluster();
@@ -168,7 +168,7 @@ pub fn a_speed_limit_lets_packets_wait_and_overflow() {
     assert!(last - sent >= Duration::from_millis(40) * passed as u32);
 }
 
-pub fn a_packet_fault_turns_on_segmentation() {
+pub(crate) fn a_packet_fault_turns_on_segmentation() {
     let started = Started::on(seeded(10), &["n1", "n2"]);
     let cluster = started.cluster();
     let network = cluster.network().unwrap();

@@ -5,7 +5,6 @@ use crate::target::Name;
 
 /// A group of nodes, as faults see it. A cluster without groups is one group without a name.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Group {
     /// Its name.
     pub name: Option<Name>,

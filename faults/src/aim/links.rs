@@ -46,7 +46,7 @@ impl Cut {
     /// Returns the isolated nodes and the links to cut, given the order of preference and the
     /// leader. Other groups are on the far side of the cut. A bridge, a ring and a star have none,
     /// and stay within their group.
-    pub fn resolve(
+    pub(crate) fn resolve(
         &self,
         order: &[Name],
         leader: Option<&str>,
@@ -95,7 +95,7 @@ pub(crate) struct Scope<'a> {
 
 impl Scope<'_> {
     /// Returns the selected nodes and links, given the order of preference and the leader.
-    pub fn resolve(
+    pub(crate) fn resolve(
         &self,
         order: &[Name],
         leader: Option<&str>,
@@ -147,12 +147,12 @@ impl Scope<'_> {
     }
 
     /// Returns whether the selection depends on the leader.
-    pub fn is_about_leader(&self) -> bool {
+    pub(crate) fn is_about_leader(&self) -> bool {
         self.links.is_empty() && self.target.is_about_leader()
     }
 
     /// Returns the name and value of the field that selects the links.
-    pub fn choice(&self) -> (&'static str, String) {
+    pub(crate) fn choice(&self) -> (&'static str, String) {
         if self.links.is_empty() {
             return ("target", self.target.to_string());
         }

@@ -32,7 +32,7 @@ by_name!(Role, "target");
 impl Role {
     /// Returns the selected nodes, which may be none, given the plan's order and the current
     /// leader. It uses no randomness, so a replay makes the same choice.
-    pub fn resolve(self, order: &[Name], leader: Option<&str>) -> Vec<Name> {
+    pub(crate) fn resolve(self, order: &[Name], leader: Option<&str>) -> Vec<Name> {
         let minority = order.len().saturating_sub(1) / 2;
         let first = |count: usize| order.iter().take(count).cloned().collect();
         match self {
@@ -59,12 +59,12 @@ impl Role {
     }
 
     /// Returns whether the role selects at least a majority, or one node of two for `Followers`.
-    pub fn is_majority(self) -> bool {
+    pub(crate) fn is_majority(self) -> bool {
         matches!(self, Role::Followers | Role::Majority | Role::All)
     }
 
     /// Returns whether the selection depends on the leader.
-    pub fn is_about_leader(self) -> bool {
+    pub(crate) fn is_about_leader(self) -> bool {
         matches!(self, Role::Leader | Role::Follower | Role::Followers)
     }
 }

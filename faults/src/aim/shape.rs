@@ -85,19 +85,19 @@ impl Shape {
     }
 
     /// Returns the isolated nodes: a single node, the smaller side, or all nodes.
-    pub fn targets(self, order: &[Name], leader: Option<&str>) -> Vec<Name> {
+    pub(crate) fn targets(self, order: &[Name], leader: Option<&str>) -> Vec<Name> {
         let nodes = self.arrange(order, leader);
         let isolated_count = self.isolated_count(nodes.len());
         nodes.into_iter().take(isolated_count).cloned().collect()
     }
 
     /// Returns whether the cut links depend on the leader.
-    pub fn is_about_leader(self) -> bool {
+    pub(crate) fn is_about_leader(self) -> bool {
         self.isolates_leader() || matches!(self, Shape::Bridge | Shape::MajoritiesRing)
     }
 
     /// Returns whether the shape isolates one side. Rings and stars do not.
-    pub fn has_sides(self) -> bool {
+    pub(crate) fn has_sides(self) -> bool {
         !matches!(self, Shape::MajoritiesRing | Shape::Star)
     }
 

@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 /// Something that ext4 would have done, and a node's disk did not.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum DiskGap {
     /// It refused to make a file without a name.
     Tmpfile,

@@ -11,7 +11,6 @@ use super::{DiskHits, Reordered, entries};
 /// The unsynced changes that one node lost. The lists may be cut short, the counts are not.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Losses {
     /// The number of written bytes that were lost.
     pub lost_bytes: u64,
@@ -59,7 +58,6 @@ impl Losses {
 /// A change to a folder. Paths are relative to the data directory.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
-#[non_exhaustive]
 pub enum NameChange {
     /// A file or folder was made.
     Create(String),

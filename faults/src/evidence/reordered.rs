@@ -7,7 +7,6 @@ use super::NameChange;
 /// The changes that a power failure lost, and a later one that it kept.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Reordered {
     /// The first few changes that were lost before `kept`, in their order.
     pub lost: Vec<FileChange>,
@@ -23,7 +22,6 @@ pub struct Reordered {
 /// One change of a node's files. Paths are relative to the data directory.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the variants explain their fields")]
 pub enum FileChange {
     /// A write of `bytes` bytes at `offset`.

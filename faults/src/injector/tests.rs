@@ -76,7 +76,7 @@ fn the_undo_is_written_before_anything_is_done() {
     injector.heal(7, &cluster);
     let rest = ["kill n1", "start n1", r#"{"note":"done","id":7}"#];
     assert_eq!(cluster.log.lines()[1..], rest);
-    assert!(injector.ledger().open().is_empty());
+    assert!(cluster.log.open_undos().is_empty());
 }
 
 #[test]

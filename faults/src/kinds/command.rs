@@ -24,17 +24,16 @@ pub(super) const ABOUT: About = About {
 /// Runs a command from the system's definition, once for each target node.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Command {
     /// The target nodes.
-    pub target: Role,
+    pub(crate) target: Role,
     /// The command's name. If empty, faults rotate through the commands.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub name: String,
     /// How long the schedule waits for the command on each node, in milliseconds. It then runs on
     /// until the fault ends, and may fail. If this is unset, the schedule waits for its success.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub wait_ms: Option<u64>,
+    pub(crate) wait_ms: Option<u64>,
 }
 
 /// One node's evidence. A command that still runs has neither `said` nor `failed`.

@@ -102,16 +102,15 @@ impl From<Point> for String {
 /// Crashes nodes at a disk operation. Healing restarts them.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct CrashPoint {
     /// The target nodes. Each counts its own operations.
     pub target: Role,
     /// The kind of operation to crash at.
-    pub operation: FileOperation,
+    pub(crate) operation: FileOperation,
     /// A pattern for paths in the data directory. `*` matches any string, `?` any one character.
-    pub path: String,
+    pub(crate) path: String,
     /// Crash at the nth matching operation after injection, counting from 1.
-    pub nth: u64,
+    pub(crate) nth: u64,
     /// Whether to crash before or after the operation.
     pub moment: Moment,
     /// The kind of crash.
@@ -122,7 +121,7 @@ pub struct CrashPoint {
     /// How long the node lives on while its disk no longer answers. What it has queued for the
     /// network still leaves.
     #[serde(skip_serializing_if = "is_zero")]
-    pub stall_ms: u64,
+    pub(crate) stall_ms: u64,
     /// Which unsynced changes survive a power loss. By default none does.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reorder: Option<Reordering>,

@@ -22,7 +22,6 @@ pub(super) const ABOUT: About = About {
 /// Kills nodes and deletes one file of each. Healing starts them, and the damage stays.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct DeleteFile {
     /// The target nodes.
     pub target: Role,

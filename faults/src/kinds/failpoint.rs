@@ -31,7 +31,6 @@ const POLL_MS: u64 = 5;
 /// What a node does at a failpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, VariantArray, IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-#[non_exhaustive]
 pub enum FailpointAction {
     /// It panics, and is killed if it survives that.
     Crash,
@@ -43,21 +42,20 @@ by_name!(FailpointAction, "action");
 /// Arms a failpoint. Healing disarms it, and restarts the nodes that crashed.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Failpoint {
     /// The target nodes. Each counts its own passes.
-    pub target: Role,
+    pub(crate) target: Role,
     /// The point's name.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub point: Option<String>,
+    pub(crate) point: Option<String>,
     /// Without a name, the point is chosen by this number and the fault's ID.
-    pub pick: u64,
+    pub(crate) pick: u64,
     /// What happens there.
-    pub action: FailpointAction,
+    pub(crate) action: FailpointAction,
     /// It happens at the nth pass after injection, counting from 1.
-    pub nth: u64,
+    pub(crate) nth: u64,
     /// How long a sleep lasts, in milliseconds.
-    pub sleep_ms: u64,
+    pub(crate) sleep_ms: u64,
 }
 
 impl Default for Failpoint {

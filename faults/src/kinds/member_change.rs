@@ -32,12 +32,12 @@ const HEAL_WAIT_MS: u64 = 3_000;
 #[serde(default, deny_unknown_fields)]
 pub struct MemberChange {
     /// The target nodes, changed one at a time.
-    pub target: Role,
+    pub(crate) target: Role,
     /// Whether the nodes stay as learners, which receive all data but do not vote.
     pub learner: bool,
     /// How long to wait for the cluster to agree to each change, in milliseconds. A change may
     /// still take effect after the timeout.
-    pub wait_ms: u64,
+    pub(crate) wait_ms: u64,
 }
 
 impl Default for MemberChange {

@@ -24,10 +24,9 @@ pub(super) const ABOUT: About = About {
 /// Removes a node and kills it. Healing empties it, adds it and starts it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Replace {
     /// The target: `follower`, `leader` or `one`.
-    pub target: Role,
+    pub(crate) target: Role,
     /// How long to wait for the removal, for the addition and for the new node, in milliseconds.
     pub wait_ms: u64,
 }

@@ -24,7 +24,7 @@ pub struct Restart {
     /// The target nodes.
     pub target: Role,
     /// How long each node may take to exit after SIGTERM.
-    pub grace_ms: u64,
+    pub(crate) grace_ms: u64,
 }
 
 impl Default for Restart {

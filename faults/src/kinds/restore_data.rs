@@ -21,7 +21,6 @@ pub(super) const ABOUT: About = About {
 /// Copies the data folders of running nodes. At its end it kills them, and starts them on the copies.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct RestoreData {
     /// The target nodes.
     pub target: Role,

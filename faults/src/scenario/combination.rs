@@ -107,12 +107,12 @@ impl Activity {
 
 impl Combination {
     /// The load under which a campaign plays it.
-    pub fn load(self) -> Load {
+    pub(crate) fn load(self) -> Load {
         self.activity.load()
     }
 
     /// The state that shows its activity, if there is one.
-    pub fn aim(self) -> State {
+    pub(crate) fn aim(self) -> State {
         match self.activity {
             Activity::Election => State::LeaderChanged,
             Activity::SendingSnapshot | Activity::InstallingSnapshot => State::SnapshotInstalled,
@@ -156,7 +156,7 @@ pub struct Traits {
 
 /// The values that a system and a run's faults allow.
 #[derive(Debug, Clone)]
-pub struct Product {
+pub(crate) struct Product {
     pub(crate) activities: Vec<Activity>,
     /// Repeated by weight.
     pub(crate) faults: Vec<Kind>,
@@ -172,7 +172,7 @@ fn possible<T>(all: impl IntoIterator<Item = (T, bool)>) -> Vec<T> {
 
 impl Product {
     /// Collects them from the kinds of faults and from what the definition declares.
-    pub fn new(kinds: &BTreeMap<Kind, u32>, commands: &[Offer], traits: Traits) -> Self {
+    fn new(kinds: &BTreeMap<Kind, u32>, commands: &[Offer], traits: Traits) -> Self {
         let has = |kind| kinds.contains_key(&kind);
         // A delay carries the silence.
         let may_idle = traits.may_idle && has(Kind::Delay);

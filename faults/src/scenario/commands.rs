@@ -88,7 +88,13 @@ impl<'a> Script<'a> {
         offers
     }
 
-    pub fn command(&mut self, offer: &Offer, target: Role, first: &[Name], wait_ms: u64) -> Begun {
+    pub(crate) fn command(
+        &mut self,
+        offer: &Offer,
+        target: Role,
+        first: &[Name],
+        wait_ms: u64,
+    ) -> Begun {
         let command = Command {
             target,
             name: offer.name.clone(),
@@ -98,7 +104,7 @@ impl<'a> Script<'a> {
     }
 
     /// Runs a command, and gives it time to finish.
-    pub fn complete(&mut self, offer: &Offer, target: Role, first: &[Name]) {
+    pub(crate) fn complete(&mut self, offer: &Offer, target: Role, first: &[Name]) {
         let (least_ms, most_ms) = COMMAND_WAIT_MS;
         let wait_ms = self.time_ms(2.0..=2.0).clamp(least_ms, most_ms);
         let command = self.command(offer, target, first, wait_ms);
@@ -108,7 +114,7 @@ impl<'a> Script<'a> {
     }
 
     /// Runs each command that may rewrite the files of this node.
-    pub fn complete_all(&mut self, node: &[Name]) {
+    pub(crate) fn complete_all(&mut self, node: &[Name]) {
         let mut offers = self.commands_on_files();
         // What a compaction has removed, another command may bring back from an old file.
         offers.sort_by_key(|offer| offer.does.is_none());
@@ -129,7 +135,7 @@ impl<'a> Script<'a> {
     }
 
     /// Delays a node's syncs of these files.
-    pub fn slow_files(&mut self, node: &[Name], path: &str, added_ms: u64) -> Begun {
+    pub(crate) fn slow_files(&mut self, node: &[Name], path: &str, added_ms: u64) -> Begun {
         let slow = SlowFsync {
             target: Role::One,
             path: path.to_owned(),
@@ -139,14 +145,14 @@ impl<'a> Script<'a> {
     }
 
     /// Asks that this node become the leader, and goes on at once.
-    pub fn transfer(&mut self, heir: &Name) -> Vec<Begun> {
+    pub(crate) fn transfer(&mut self, heir: &Name) -> Vec<Begun> {
         let offers = self.commands_for(TRANSFER).into_iter();
         let ask = |offer| self.command(offer, Role::One, slice::from_ref(heir), 1);
         offers.map(ask).collect()
     }
 
     /// Asks all nodes for a snapshot, if a command can, and goes on at once.
-    pub fn order_snapshot(&mut self) -> Vec<Begun> {
+    pub(crate) fn order_snapshot(&mut self) -> Vec<Begun> {
         let mut offers = self.commands_for(&[Purpose::Snapshot]);
         offers.retain(|offer| offer.does.is_some());
         Vec::from_iter(
@@ -158,7 +164,7 @@ impl<'a> Script<'a> {
 
     /// Makes the nodes take a snapshot and compact now, as far as commands can. Returns whether one
     /// of them is sure to take a snapshot.
-    pub fn snapshot_now(&mut self) -> bool {
+    pub(crate) fn snapshot_now(&mut self) -> bool {
         let offers = self.commands_for(MAINTENANCE);
         for offer in &offers {
             let target = match offer.does {

@@ -27,7 +27,6 @@ pub struct ScenarioFile {
 
 /// What is wrong with an entry of a scenario file.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Mistake {
     /// The index of the entry.
     pub entry: usize,

@@ -13,16 +13,15 @@ use crate::schedule::{Draw, DrawError, Event, FAULTS_MAX, Schedule};
 
 /// What a schedule of scenarios is drawn from, besides a [`Draw`].
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct Staging<'a> {
     /// The scenarios to draw from. Those that do not [fit](Scenario::fits) are left out.
-    pub scenarios: &'a BTreeSet<Scenario>,
+    pub(crate) scenarios: &'a BTreeSet<Scenario>,
     /// Those of them to begin with, in this order. The time may not suffice for all.
     pub order: &'a [Scenario],
     /// How fast the system is.
-    pub timing: Timing,
+    pub(crate) timing: Timing,
     /// Whether every kind of fault must occur, even if the run gets longer.
-    pub every_kind: bool,
+    pub(crate) every_kind: bool,
     /// Whether a majority that does not serve is a violation, and so worth a long wait.
     pub judges_liveness: bool,
     /// Whether that also holds while other nodes reach a part of the majority.
@@ -111,16 +110,19 @@ pub struct Scene {
 
 /// Like those of [`Scenario`], but a generated scenario has those of its activity.
 impl Scene {
+    /// Returns what its clients do.
     pub fn load(self) -> Load {
         self.combination
             .map_or(self.scenario.load(), Combination::load)
     }
 
+    /// Returns the state that it is after.
     pub fn aim(self) -> State {
         self.combination
             .map_or(self.scenario.aim(), Combination::aim)
     }
 
+    /// Returns the first state on the way there.
     pub fn first_state(self) -> State {
         self.combination
             .map_or(self.scenario.first_state(), Combination::aim)

@@ -33,12 +33,12 @@ pub(super) struct Points<'a, P> {
 }
 
 impl<'a, P: Clone> Points<'a, P> {
-    pub fn new(due: &'a [P]) -> Self {
+    pub(crate) fn new(due: &'a [P]) -> Self {
         let taken = BTreeMap::new();
         Points { due, taken }
     }
 
-    pub fn take(&mut self, scenario: Scenario) -> Option<P> {
+    pub(crate) fn take(&mut self, scenario: Scenario) -> Option<P> {
         let taken = self.taken.entry(scenario).or_default();
         *taken += 1;
         self.due.iter().cycle().nth(*taken - 1).cloned()

@@ -15,11 +15,11 @@ const POWER_WAIT_MS: u64 = 50;
 
 impl Script<'_> {
     /// Partitions the cluster in this shape, isolating the nodes in `first` by preference.
-    pub fn cut(&mut self, shape: Shape, first: &[Name]) -> Begun {
+    pub(crate) fn cut(&mut self, shape: Shape, first: &[Name]) -> Begun {
         self.cut_only(shape, Direction::Both, Peers::Nodes, first)
     }
 
-    pub fn cut_only(
+    pub(crate) fn cut_only(
         &mut self,
         shape: Shape,
         direction: Direction,
@@ -35,12 +35,12 @@ impl Script<'_> {
         self.begin(Action::Partition(partition), first)
     }
 
-    pub fn isolate(&mut self, node: &Name) -> Begun {
+    pub(crate) fn isolate(&mut self, node: &Name) -> Begun {
         self.cut(Shape::One, slice::from_ref(node))
     }
 
     /// The shape that cuts off a leader. Followers at its side test how it counts a majority.
-    pub fn leaders_side(&mut self) -> Shape {
+    pub(crate) fn leaders_side(&mut self) -> Shape {
         match self.minority() {
             ..=1 => Shape::One,
             _ => self.pick([Shape::One, Shape::MajorityMinority, Shape::MajorityMinority]),
@@ -48,24 +48,24 @@ impl Script<'_> {
     }
 
     /// Leaves only the links of this node, so that no other can win an election.
-    pub fn favour(&mut self, node: &Name) -> Begun {
+    pub(crate) fn favour(&mut self, node: &Name) -> Begun {
         self.cut(Shape::Star, slice::from_ref(node))
     }
 
     /// Cuts the clients off from these nodes, so that their logs stop growing.
-    pub fn hush(&mut self, nodes: &[Name]) -> Vec<Begun> {
+    pub(crate) fn hush(&mut self, nodes: &[Name]) -> Vec<Begun> {
         let cut = |node| self.cut_only(Shape::One, Direction::Both, Peers::Clients, node);
         nodes.chunks(1).map(cut).collect()
     }
 
     /// Delays all packets between nodes by this many election timeouts, if the run has delays.
-    pub fn slow_links(&mut self, timeouts: RangeInclusive<f64>) -> Option<Begun> {
+    pub(crate) fn slow_links(&mut self, timeouts: RangeInclusive<f64>) -> Option<Begun> {
         let late_ms = self.time_ms(timeouts);
         (self.has(Kind::Delay)).then(|| self.delay(Role::All, Direction::Both, late_ms, &[]))
     }
 
     /// Aborts the connections between these nodes and the others.
-    pub fn reset(&mut self, target: Role, first: &[Name]) {
+    pub(crate) fn reset(&mut self, target: Role, first: &[Name]) {
         let reset = ResetConnections {
             target,
             peers: Peers::Nodes,
@@ -76,12 +76,12 @@ impl Script<'_> {
     }
 
     /// Ends these faults.
-    pub fn end_each(&mut self, faults: impl IntoIterator<Item = Begun>) {
+    pub(crate) fn end_each(&mut self, faults: impl IntoIterator<Item = Begun>) {
         faults.into_iter().for_each(|fault| self.end(fault));
     }
 
     /// Pauses or kills nodes, or cuts their power.
-    pub fn stop(&mut self, by: Kind, target: Role, first: &[Name]) -> Begun {
+    pub(crate) fn stop(&mut self, by: Kind, target: Role, first: &[Name]) -> Begun {
         let action = match by {
             Kind::Pause => Action::Pause(Pause { target }),
             Kind::PowerLoss => Action::PowerLoss(PowerLoss {
@@ -94,14 +94,14 @@ impl Script<'_> {
     }
 
     /// Stops nodes, and starts them again at once.
-    pub fn bounce(&mut self, by: Kind, target: Role, first: &[Name]) {
+    pub(crate) fn bounce(&mut self, by: Kind, target: Role, first: &[Name]) {
         let down = self.stop(by, target, first);
         self.sleep(0.01..=0.1);
         self.end(down);
     }
 
     /// Stops a node or cuts it off.
-    pub fn take_out(&mut self, by: Kind, node: &Name) -> Begun {
+    pub(crate) fn take_out(&mut self, by: Kind, node: &Name) -> Begun {
         match by {
             Kind::Partition => self.isolate(node),
             _ => self.stop(by, Role::One, slice::from_ref(node)),
@@ -109,7 +109,7 @@ impl Script<'_> {
     }
 
     /// Stops or cuts off the node that leads at that moment.
-    pub fn depose(&mut self, by: Kind) -> Begun {
+    pub(crate) fn depose(&mut self, by: Kind) -> Begun {
         match by {
             Kind::Partition => self.cut(Shape::LeaderAlone, &[]),
             _ => self.stop(by, Role::Leader, &[]),
@@ -117,14 +117,14 @@ impl Script<'_> {
     }
 
     /// Deposes the leader until another is elected.
-    pub fn change_leader(&mut self, by: Kind) {
+    pub(crate) fn change_leader(&mut self, by: Kind) {
         let out = self.depose(by);
         self.elected();
         self.end(out);
     }
 
     /// Restarts one leader after another, so that a node that is away misses whole terms.
-    pub fn pass_terms(&mut self) {
+    pub(crate) fn pass_terms(&mut self) {
         // A node that is one term behind asks for votes in the current one, and so learns of it.
         for _ in 0..self.number(2..=3) {
             self.bounce(Kind::Kill, Role::Leader, &[]);
@@ -134,7 +134,7 @@ impl Script<'_> {
     }
 
     /// A kill or a partition, for a scenario that has partitions.
-    pub fn kill_or_cut(&mut self) -> Kind {
+    pub(crate) fn kill_or_cut(&mut self) -> Kind {
         match self.has(Kind::Kill) && self.one_in(2) {
             true => Kind::Kill,
             false => Kind::Partition,
@@ -142,7 +142,7 @@ impl Script<'_> {
     }
 
     /// Makes this node the leader, so that clients see its state.
-    pub fn make_leader(&mut self, node: &Name) {
+    pub(crate) fn make_leader(&mut self, node: &Name) {
         let star = self.favour(node);
         // Only it hears the leader now, so its log becomes the newest.
         self.sleep(0.2..=0.3);
@@ -154,13 +154,13 @@ impl Script<'_> {
     }
 
     /// Lets clients write, and then read what they wrote.
-    pub fn serve(&mut self) {
+    pub(crate) fn serve(&mut self) {
         self.writes(2..=5);
         self.sleep(0.3..=1.5);
     }
 
     /// Delays the packets between these nodes and the others.
-    pub fn delay(
+    pub(crate) fn delay(
         &mut self,
         target: Role,
         direction: Direction,
@@ -178,7 +178,7 @@ impl Script<'_> {
     }
 
     /// Sends every packet between nodes twice, up to `gap` election timeouts apart.
-    pub fn double_packets(&mut self, gap: f64) -> Begun {
+    pub(crate) fn double_packets(&mut self, gap: f64) -> Begun {
         let duplicate = Duplicate {
             target: Role::All,
             permille: 1_000,
@@ -189,14 +189,14 @@ impl Script<'_> {
     }
 
     /// Stops the clients, with a delay that is too short to matter, if the run has delays.
-    pub fn silence(&mut self) -> Option<Begun> {
+    pub(crate) fn silence(&mut self) -> Option<Begun> {
         let carrier = self.slow_links(0.0..=0.0)?;
         self.ration(carrier, 0);
         Some(carrier)
     }
 
     /// Like `any`, on these nodes.
-    pub fn aimed(&mut self, kind: Kind, target: Role, first: &[Name]) -> Option<Begun> {
+    pub(crate) fn aimed(&mut self, kind: Kind, target: Role, first: &[Name]) -> Option<Begun> {
         self.draws.fixed_target = Some(target);
         let action = kind.draw(&mut self.draws);
         self.draws.fixed_target = None;
@@ -204,7 +204,7 @@ impl Script<'_> {
     }
 
     /// Begins a fault of this kind with drawn parameters.
-    pub fn any(&mut self, kind: Kind) -> Option<Begun> {
+    pub(crate) fn any(&mut self, kind: Kind) -> Option<Begun> {
         let action = kind.draw(&mut self.draws)?;
         Some(self.begin(action, &[]))
     }

@@ -67,7 +67,7 @@ pub(super) struct Script<'a> {
 }
 
 impl<'a> Script<'a> {
-    pub fn new(draws: Draws<'a>, draw: &Draw<'a>, staging: &Staging<'a>) -> Self {
+    pub(crate) fn new(draws: Draws<'a>, draw: &Draw<'a>, staging: &Staging<'a>) -> Self {
         Script {
             draws,
             kinds: draw.kinds,
@@ -88,31 +88,31 @@ impl<'a> Script<'a> {
         }
     }
 
-    pub fn has_time_left(&self) -> bool {
+    pub(crate) fn has_time_left(&self) -> bool {
         self.expected_ms < self.duration_ms
     }
 
-    pub fn has_had(&self, kind: Kind) -> bool {
+    pub(crate) fn has_had(&self, kind: Kind) -> bool {
         self.faults.iter().any(|fault| fault.action.kind() == kind)
     }
 
-    pub fn planned(&mut self, Begun(place): Begun) -> &mut Planned {
+    pub(crate) fn planned(&mut self, Begun(place): Begun) -> &mut Planned {
         &mut self.faults[place]
     }
 
-    pub fn next_id(&self) -> u64 {
+    pub(crate) fn next_id(&self) -> u64 {
         self.faults.len() as u64 + 1
     }
 
     /// Returns aliases for all nodes, the leader first. They are bound when a fault first uses one.
-    pub fn aliases(&self) -> Vec<Name> {
+    pub(crate) fn aliases(&self) -> Vec<Name> {
         let label = &self.next_id().to_string();
         let places = 0..self.draws.nodes.len();
         places.map(|place| Alias { place, label }.name()).collect()
     }
 
     /// Returns the aliases that are bound together with this one, the leader first.
-    pub fn aliases_like(&self, alias: &Name) -> Vec<Name> {
+    pub(crate) fn aliases_like(&self, alias: &Name) -> Vec<Name> {
         let Some(Alias { label, .. }) = Alias::parse(alias) else {
             return self.aliases();
         };
@@ -121,7 +121,7 @@ impl<'a> Script<'a> {
     }
 
     /// Begins a fault that prefers these nodes.
-    pub fn begin(&mut self, action: Action, first: &[Name]) -> Begun {
+    pub(crate) fn begin(&mut self, action: Action, first: &[Name]) -> Begun {
         let (id, place) = (self.next_id(), self.faults.len());
         let mut nodes = self.draws.nodes.to_vec();
         self.draws.stream.shuffle(&mut nodes);
@@ -138,7 +138,7 @@ impl<'a> Script<'a> {
     }
 
     /// Adds faults that keep to their own times and conditions, counted from now, and waits for their end.
-    pub fn side_by_side(&mut self, faults: Vec<Planned>) {
+    pub(crate) fn side_by_side(&mut self, faults: Vec<Planned>) {
         let start = std::mem::take(&mut self.pending);
         let limit_ms = self.liveness_limit_ms();
         for mut fault in faults {
@@ -178,12 +178,12 @@ impl<'a> Script<'a> {
     }
 
     /// Puts the steps that follow before everything else, into the first start of the nodes.
-    pub fn begin_first_start(&mut self) {
+    pub(crate) fn begin_first_start(&mut self) {
         self.pending.clear();
     }
 
     /// Ends the faults of the first start, and waits until the cluster serves.
-    pub fn end_first_start(&mut self) {
+    pub(crate) fn end_first_start(&mut self) {
         self.end_each(Vec::from_iter(self.open.keys().copied().map(Begun)));
         self.faults
             .iter_mut()
@@ -192,7 +192,7 @@ impl<'a> Script<'a> {
     }
 
     /// Waits for a moment in the start of a node.
-    pub fn sleep_into_start(&mut self) {
+    pub(crate) fn sleep_into_start(&mut self) {
         // The first files are written early, and the definition's figure is an upper bound.
         let most_ms = self.timing.start_ms >> self.number(0..=4);
         let time_ms = self.number(1..=most_ms);
@@ -209,17 +209,17 @@ impl<'a> Script<'a> {
     }
 
     /// Lets the next step wait only until the node of this fault is stopping or joining.
-    pub fn await_transition(&mut self, of: Begun) {
+    pub(crate) fn await_transition(&mut self, of: Begun) {
         self.pending = vec![self.transition(of)];
     }
 
     /// Lets the next step wait for the rest of that.
-    pub fn await_end(&mut self, Begun(place): Begun) {
+    pub(crate) fn await_end(&mut self, Begun(place): Begun) {
         self.pending.push(Condition::Ended(self.faults[place].id));
     }
 
     /// Lets a fault begin although the node of the other has not yet stopped or joined.
-    pub fn begin_in_transition(&mut self, Begun(fault): Begun, of: Begun) {
+    pub(crate) fn begin_in_transition(&mut self, Begun(fault): Begun, of: Begun) {
         let transition = self.transition(of);
         let after = &mut self.faults[fault].after;
         after.retain(|condition| *condition != transition);
@@ -227,21 +227,21 @@ impl<'a> Script<'a> {
     }
 
     /// Lets the nodes behind a partition get only these operations, if the clients can do that.
-    pub fn ask_only(&mut self, Begun(place): Begun, operations: Option<Operations>) {
+    pub(crate) fn ask_only(&mut self, Begun(place): Begun, operations: Option<Operations>) {
         self.faults[place].targets_get = operations.filter(|_| self.staging.steers_clients);
     }
 
     /// Makes these the only operations during a fault, at its first target.
-    pub fn ration(&mut self, Begun(place): Begun, operations: u64) {
+    pub(crate) fn ration(&mut self, Begun(place): Begun, operations: u64) {
         self.faults[place].operations = self.staging.traits.may_idle.then_some(operations);
     }
 
     /// Lets a fault end after this many election timeouts, if the script has not ended it by then.
-    pub fn end_within(&mut self, Begun(place): Begun, timeouts: f64) {
+    pub(crate) fn end_within(&mut self, Begun(place): Begun, timeouts: f64) {
         self.faults[place].for_ms = self.ms(timeouts);
     }
 
-    pub fn end(&mut self, Begun(place): Begun) {
+    pub(crate) fn end(&mut self, Begun(place): Begun) {
         let Some(began_ms) = self.open.remove(&place) else {
             return;
         };
@@ -261,20 +261,20 @@ impl<'a> Script<'a> {
 
     /// Lets a rule on disks or a failpoint end beside the script's steps: as soon as it has fired, or after this
     /// many election timeouts and a start.
-    pub fn end_when_fired(&mut self, fault: Begun, timeouts: f64) {
+    pub(crate) fn end_when_fired(&mut self, fault: Begun, timeouts: f64) {
         let for_ms = (self.disk_ms(timeouts) + self.timing.start_ms) * self.patience();
         let fired = Condition::Fired(self.planned(fault).id);
         self.end_beside(fault, for_ms, vec![fired]);
     }
 
     /// Lets a fault end beside the script's steps: after this time, or once these conditions are met.
-    pub fn end_beside(&mut self, Begun(place): Begun, for_ms: u64, until: Vec<Condition>) {
+    pub(crate) fn end_beside(&mut self, Begun(place): Begun, for_ms: u64, until: Vec<Condition>) {
         self.open.remove(&place);
         (self.faults[place].for_ms, self.faults[place].until) = (for_ms, until);
     }
 
     /// Restarts the targets of a fault beside the script's steps, once that has ended and `due` is met.
-    pub fn restart_after(&mut self, Begun(place): Begun, due: Condition) -> Begun {
+    pub(crate) fn restart_after(&mut self, Begun(place): Begun, due: Condition) -> Begun {
         let (id, for_ms) = (self.next_id(), self.spread_ms(0.01..=0.3));
         let first = self.faults[place].clone();
         // Any other fault chooses its targets only as it begins.
@@ -289,7 +289,7 @@ impl<'a> Script<'a> {
     }
 
     /// Waits until these faults have ended by themselves.
-    pub fn await_ends(&mut self, faults: &[Begun]) {
+    pub(crate) fn await_ends(&mut self, faults: &[Begun]) {
         for Begun(place) in faults {
             let Planned { id, for_ms, .. } = self.faults[*place];
             let expected_ms = self.ms(4.0) / faults.len() as u64;
@@ -300,7 +300,7 @@ impl<'a> Script<'a> {
     }
 
     /// Waits until a rule on disks has fired.
-    pub fn fired(&mut self, Begun(place): Begun) {
+    pub(crate) fn fired(&mut self, Begun(place): Begun) {
         let fired = Condition::Fired(self.faults[place].id);
         self.wait(fired, self.ms(1.0), self.disk_ms(5.0));
     }
@@ -308,7 +308,7 @@ impl<'a> Script<'a> {
     /// Ends every fault in force. Nodes that are away return only once the others have served, since
     /// their return would repair a majority that is stuck. Changes of members end last, since that
     /// takes a cluster that serves.
-    pub fn end_all(&mut self) {
+    pub(crate) fn end_all(&mut self) {
         let action = |place: &usize| &self.faults[*place].action;
         let is_member = |place: &usize| action(place).kind().needs_membership();
         let (members, others): (Vec<_>, Vec<_>) = self.open.keys().copied().partition(is_member);
@@ -336,56 +336,56 @@ impl<'a> Script<'a> {
         std::mem::replace(&mut self.pending, vec![done])
     }
 
-    pub fn has(&self, kind: Kind) -> bool {
+    pub(crate) fn has(&self, kind: Kind) -> bool {
         self.kinds.contains_key(&kind)
     }
 
     /// Returns whether the nodes log this event.
-    pub fn shows(&self, event: Event) -> bool {
+    pub(crate) fn shows(&self, event: Event) -> bool {
         self.staging.events.contains(&event)
     }
 
     /// Returns how many nodes the cluster can spare.
-    pub fn minority(&self) -> usize {
+    pub(crate) fn minority(&self) -> usize {
         self.draws.nodes.len().saturating_sub(1) / 2
     }
 
-    pub fn one_in(&mut self, count: u64) -> bool {
+    pub(crate) fn one_in(&mut self, count: u64) -> bool {
         self.draws.stream.chance(1, count)
     }
 
-    pub fn percent(&mut self, percent: u64) -> bool {
+    pub(crate) fn percent(&mut self, percent: u64) -> bool {
         self.draws.stream.chance(percent, 100)
     }
 
-    pub fn number(&mut self, range: RangeInclusive<u64>) -> u64 {
+    pub(crate) fn number(&mut self, range: RangeInclusive<u64>) -> u64 {
         self.draws.between(*range.start(), *range.end())
     }
 
-    pub fn pick<T: Copy, const N: usize>(&mut self, choices: [T; N]) -> T {
+    pub(crate) fn pick<T: Copy, const N: usize>(&mut self, choices: [T; N]) -> T {
         choices[self.draws.stream.below(N as u64) as usize]
     }
 
     /// One of the run's kinds that passes the test, by weight.
-    pub fn kind(&mut self, test: impl Fn(Kind) -> bool) -> Option<Kind> {
+    pub(crate) fn kind(&mut self, test: impl Fn(Kind) -> bool) -> Option<Kind> {
         let kinds = self.kinds.iter().filter(|(kind, _)| test(**kind));
         let cards: Vec<Kind> = kinds.flat_map(cards).collect();
         self.draws.stream.pick(&cards).copied()
     }
 
     /// A drawn time, given in election timeouts.
-    pub fn time_ms(&mut self, timeouts: RangeInclusive<f64>) -> u64 {
+    pub(crate) fn time_ms(&mut self, timeouts: RangeInclusive<f64>) -> u64 {
         self.number(self.ms(*timeouts.start())..=self.ms(*timeouts.end()))
             .max(1)
     }
 
     /// The same, spread logarithmically.
-    pub fn spread_ms(&mut self, timeouts: RangeInclusive<f64>) -> u64 {
+    pub(crate) fn spread_ms(&mut self, timeouts: RangeInclusive<f64>) -> u64 {
         let (least_ms, most_ms) = (self.ms(*timeouts.start()), self.ms(*timeouts.end()));
         self.draws.spread(least_ms, most_ms)
     }
 
-    pub fn ms(&self, timeouts: f64) -> u64 {
+    pub(crate) fn ms(&self, timeouts: f64) -> u64 {
         (timeouts * self.timing.election_ms as f64) as u64
     }
 
@@ -395,13 +395,13 @@ impl<'a> Script<'a> {
     }
 
     /// Waits for a number of election timeouts drawn from this range.
-    pub fn sleep(&mut self, timeouts: RangeInclusive<f64>) {
+    pub(crate) fn sleep(&mut self, timeouts: RangeInclusive<f64>) {
         let time_ms = self.time_ms(timeouts);
         self.sleep_ms(time_ms);
     }
 
     /// Waits as long as this fault would last in a timed schedule.
-    pub fn sleep_through(&mut self, Begun(place): Begun) {
+    pub(crate) fn sleep_through(&mut self, Begun(place): Begun) {
         let length_ms = self.faults[place]
             .action
             .fault()
@@ -409,7 +409,7 @@ impl<'a> Script<'a> {
         self.sleep_ms(length_ms.unwrap_or(self.timing.start_ms));
     }
 
-    pub fn sleep_ms(&mut self, time_ms: u64) {
+    pub(crate) fn sleep_ms(&mut self, time_ms: u64) {
         self.pending.push(Condition::Time(time_ms));
         self.expected_ms += time_ms;
         self.limit_ms += time_ms;
@@ -422,7 +422,7 @@ impl<'a> Script<'a> {
         learned.map_or(1, |factor| (*factor).clamp(1, super::PATIENCE_MAX))
     }
 
-    pub fn wait(&mut self, condition: Condition, expected_ms: u64, limit_ms: u64) {
+    pub(crate) fn wait(&mut self, condition: Condition, expected_ms: u64, limit_ms: u64) {
         let limit_ms = limit_ms * self.patience();
         self.pending
             .push(Condition::Within(Box::new(condition), limit_ms));
@@ -431,25 +431,25 @@ impl<'a> Script<'a> {
     }
 
     /// Waits for a new leader.
-    pub fn elected(&mut self) {
+    pub(crate) fn elected(&mut self) {
         let limit_ms = self.ms(ELECTION_TIMEOUTS_MAX) + self.timing.start_ms;
         self.wait(Condition::Leaders(1), self.ms(1.5), limit_ms);
     }
 
     /// Waits until this node leads.
-    pub fn leads(&mut self, node: &Name) {
+    pub(crate) fn leads(&mut self, node: &Name) {
         let limit_ms = self.ms(4.0) + self.timing.start_ms;
         self.wait(Condition::Leads(node.clone()), self.ms(2.0), limit_ms);
     }
 
     /// Waits for acknowledged writes.
-    pub fn writes(&mut self, count: RangeInclusive<u64>) {
+    pub(crate) fn writes(&mut self, count: RangeInclusive<u64>) {
         let writes = Condition::Writes(self.number(count));
         self.wait(writes, self.ms(0.4), self.ms(2.0) + CLIENTS_LIMIT_MS);
     }
 
     /// Waits for a write of a majority that need not serve. Perhaps only the next step helps it.
-    pub fn may_serve(&mut self) {
+    pub(crate) fn may_serve(&mut self) {
         self.wait(Condition::Writes(1), self.ms(0.5), self.failover_limit_ms());
     }
 
@@ -458,12 +458,12 @@ impl<'a> Script<'a> {
     }
 
     /// Waits for a write, for so long that a majority that makes none fails the liveness check.
-    pub fn must_serve(&mut self) {
+    pub(crate) fn must_serve(&mut self) {
         self.wait_for_service(Condition::Writes(1), self.ms(0.5));
     }
 
     /// The same for another sign of service.
-    pub fn wait_for_service(&mut self, sign: Condition, expected_ms: u64) {
+    pub(crate) fn wait_for_service(&mut self, sign: Condition, expected_ms: u64) {
         let limit_ms = match self.staging.judges_liveness {
             true => self.liveness_limit_ms(),
             false => self.failover_limit_ms(),
@@ -472,7 +472,7 @@ impl<'a> Script<'a> {
     }
 
     /// Like `must_serve`, but a new leader will do. The majority is disturbed for the first `timeouts`.
-    pub fn must_progress(&mut self, timeouts: f64) {
+    pub(crate) fn must_progress(&mut self, timeouts: f64) {
         let limit_ms = match self.staging.judges_liveness {
             true => 2 * self.ms(timeouts) + self.liveness_limit_ms(),
             false => self.ms(timeouts) + self.timing.start_ms + CLIENTS_LIMIT_MS,
@@ -490,7 +490,7 @@ impl<'a> Script<'a> {
     }
 
     /// Waits until this node, or any, logs an event. Returns `false` at once if none can.
-    pub fn logs(&mut self, event: Event, node: Option<&Name>) -> bool {
+    pub(crate) fn logs(&mut self, event: Event, node: Option<&Name>) -> bool {
         if self.shows(event) {
             let limit_ms = self.ms(5.0) + self.timing.start_ms;
             self.wait(
@@ -503,7 +503,7 @@ impl<'a> Script<'a> {
     }
 
     /// Returns how many writes a node must miss to need a snapshot, if that is known.
-    pub fn lag_writes(&self) -> Option<u64> {
+    pub(crate) fn lag_writes(&self) -> Option<u64> {
         let patience = if self.sends_snapshots() {
             self.patience()
         } else {
@@ -517,7 +517,7 @@ impl<'a> Script<'a> {
     }
 
     /// Returns whether this scenario restarts nodes to shorten their logs.
-    pub fn drops_trailing_writes(&self) -> bool {
+    pub(crate) fn drops_trailing_writes(&self) -> bool {
         self.staging.restart_drops_trailing && self.sends_snapshots()
     }
 
@@ -527,7 +527,7 @@ impl<'a> Script<'a> {
     }
 
     /// Waits until the nodes have dropped the entries that their logs now end with.
-    pub fn compaction(&mut self) {
+    pub(crate) fn compaction(&mut self) {
         let known = self.lag_writes();
         let writes = known.unwrap_or_else(|| self.pick(COMPACTION_WRITES));
         // Other scenarios take a snapshot if it comes cheaply, and can do without.
@@ -543,7 +543,7 @@ impl<'a> Script<'a> {
     }
 
     /// Waits for enough writes that the nodes take a snapshot, and orders one if a command can.
-    pub fn snapshot(&mut self) {
+    pub(crate) fn snapshot(&mut self) {
         match self.timing.snapshot_writes {
             Some(count) => self.wait(Condition::Writes(count), self.ms(2.0), self.ms(5.0)),
             None => self.sleep(1.0..=4.0),
@@ -552,20 +552,20 @@ impl<'a> Script<'a> {
     }
 
     /// Waits until every node answers, and all follow one leader.
-    pub fn all_follow(&mut self) {
+    pub(crate) fn all_follow(&mut self) {
         let limit_ms = self.ms(4.0) + self.timing.start_ms;
         self.wait(Condition::AllFollow, self.ms(0.5), limit_ms);
     }
 
     /// Waits for a moment at which a restarted node may still catch up, or until it has.
-    pub fn catching_up(&mut self) {
+    pub(crate) fn catching_up(&mut self) {
         let (least_ms, most_ms) = CATCHING_UP_MS;
         let limit_ms = self.number(least_ms..=most_ms.max(self.timing.start_ms / 4));
         self.wait(Condition::AllFollow, self.ms(0.5).min(limit_ms), limit_ms);
     }
 
     /// Waits until the cluster serves and every node is back.
-    pub fn settle(&mut self) {
+    pub(crate) fn settle(&mut self) {
         self.must_serve();
         self.all_follow();
         self.writes(1..=3);

@@ -7,7 +7,6 @@ use crate::names::by_name;
 /// A situation in which bugs show. A correct system reaches each of them without harm.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, VariantArray, IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-#[non_exhaustive]
 pub enum State {
     /// A fault took effect.
     FaultTookEffect,

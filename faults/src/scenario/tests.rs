@@ -97,7 +97,7 @@ fn every_scenario_is_a_valid_schedule_that_ends_even_on_a_dead_cluster() {
             );
             assert_eq!((scenes[0].scenario, scenes[0].first_fault), (scenario, 1));
             assert_eq!(
-                schedule.validate(&nodes, u64::MAX),
+                schedule.validate(&crate::aim::Group::only(&nodes), u64::MAX),
                 Ok(()),
                 "{scenario} on {count}"
             );
@@ -403,7 +403,7 @@ fn an_alias_must_exist_and_be_bound() {
         .push(Condition::Leads("leader@never".into()));
     for (wrong, name) in [(too_many, "follower3@1"), (never, "leader@never")] {
         let error = wrong
-            .validate(&nodes, u64::MAX)
+            .validate(&crate::aim::Group::only(&nodes), u64::MAX)
             .expect_err(name)
             .to_string();
         assert!(error.contains(name), "{error}");
@@ -524,7 +524,11 @@ fn every_combination_is_a_valid_schedule_with_its_faults_in_place() {
         let (schedule, scenes) = Schedule::draw_scenarios(&draw, &staging).unwrap();
         let drawn = scenes[0].combination.unwrap();
         moments.insert((drawn.activity, drawn.moment));
-        assert_eq!(schedule.validate(&nodes, u64::MAX), Ok(()), "{drawn}");
+        assert_eq!(
+            schedule.validate(&crate::aim::Group::only(&nodes), u64::MAX),
+            Ok(()),
+            "{drawn}"
+        );
         assert_eq!(walk(&schedule, Kind::ALL).len(), 2 * schedule.faults.len());
         let (first, last) = scenes[0].named_faults.unwrap();
         let named = (first..=last).map(|id| schedule.faults[id as usize - 1].action.kind());

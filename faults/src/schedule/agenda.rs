@@ -63,7 +63,6 @@ impl Open {
 
 /// The next step of a schedule. A fault is named by its index in [`Schedule::faults`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Next {
     /// Begin and inject this fault, now.
     Inject(usize),
@@ -296,7 +295,7 @@ impl Agenda {
 
     /// Returns whether a condition is pending. If so, the caller should poll again before the next
     /// scheduled time.
-    pub fn is_waiting(&self) -> bool {
+    fn is_waiting(&self) -> bool {
         let may_end_early = |open: &Open| open.until.met < self.faults[open.index].until.len();
         !self.waiting.is_empty() || !self.dormant.is_empty() || self.open.iter().any(may_end_early)
     }

@@ -14,7 +14,7 @@ pub(crate) struct Alias<'a> {
 }
 
 impl<'a> Alias<'a> {
-    pub fn parse(name: &'a str) -> Option<Self> {
+    pub(crate) fn parse(name: &'a str) -> Option<Self> {
         let (role, label) = name.split_once('@')?;
         let place = match role {
             "leader" => 0,
@@ -27,7 +27,7 @@ impl<'a> Alias<'a> {
         (!label.is_empty()).then_some(Alias { place, label })
     }
 
-    pub fn name(self) -> Name {
+    pub(crate) fn name(self) -> Name {
         match self.place {
             0 => format!("leader@{}", self.label).into(),
             place => format!("follower{place}@{}", self.label).into(),
@@ -55,7 +55,7 @@ pub(crate) struct AliasBindings {
 impl AliasBindings {
     /// Binds the aliases of each new label in `order`. Followers are numbered in the order of its names,
     /// unless its earlier aliases list every node. A replay then does not depend on who led first.
-    pub fn bind(&mut self, order: &[Name], leader: Option<&Name>) {
+    pub(crate) fn bind(&mut self, order: &[Name], leader: Option<&Name>) {
         let (names, aliases): (Vec<_>, Vec<_>) = (order.iter().cloned())
             .partition(|name| Alias::parse(name).is_none() && !is_logger(name));
         let by_roles = self.resolve(&aliases);
@@ -74,7 +74,7 @@ impl AliasBindings {
 
     /// Binds each new `logger@LABEL` in `order`. If none of its nodes logged in time, the first
     /// stands in.
-    pub fn bind_loggers(&mut self, order: &[Name], logger: Option<&Name>) {
+    pub(crate) fn bind_loggers(&mut self, order: &[Name], logger: Option<&Name>) {
         let logger = logger.filter(|it| order.contains(it));
         let Some(node) = logger.cloned().or(self.resolve(order).into_iter().next()) else {
             return;
@@ -85,7 +85,7 @@ impl AliasBindings {
     }
 
     /// Resolves a name to a node. Returns `None` for an alias that is not bound yet.
-    pub fn node<'a>(&'a self, name: &'a Name) -> Option<&'a Name> {
+    pub(crate) fn node<'a>(&'a self, name: &'a Name) -> Option<&'a Name> {
         match Alias::parse(name) {
             Some(alias) => self.roles.get(alias.label)?.get(alias.place),
             None if is_logger(name) => self.loggers.get(name),
@@ -94,7 +94,7 @@ impl AliasBindings {
     }
 
     /// Returns `order` with aliases resolved and duplicates removed.
-    pub fn resolve(&self, order: &[Name]) -> Vec<Name> {
+    pub(crate) fn resolve(&self, order: &[Name]) -> Vec<Name> {
         let mut nodes = Vec::new();
         for node in order.iter().filter_map(|name| self.node(name)) {
             if !nodes.contains(node) {

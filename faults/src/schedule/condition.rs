@@ -75,7 +75,7 @@ pub enum Condition {
 
 impl Condition {
     /// Returns each condition that meets this one, apart from its time limit.
-    pub fn alternatives(&self) -> impl Iterator<Item = &Condition> + Clone {
+    pub(crate) fn alternatives(&self) -> impl Iterator<Item = &Condition> + Clone {
         let rests = std::iter::successors(Some(self.unlimited()), |rest| match rest {
             Condition::Either(_, others) => Some(others),
             _ => None,

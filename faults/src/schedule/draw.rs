@@ -12,21 +12,20 @@ use crate::target::Name;
 
 /// The inputs for drawing a schedule.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Draw<'a> {
     /// The run's seed.
-    pub seed: u64,
+    pub(crate) seed: u64,
     /// The fault kinds and their weights. A weight of 0 counts as 1. Every kind occurs if the run
     /// lasts at least 5 s and has one second for each kind.
-    pub kinds: &'a BTreeMap<Kind, u32>,
+    pub(crate) kinds: &'a BTreeMap<Kind, u32>,
     /// The nodes of the main group, which scenarios, upgrades and the first failover hit.
-    pub nodes: &'a [Name],
+    pub(crate) nodes: &'a [Name],
     /// All groups, which single faults hit. Empty if `nodes` says all.
     pub groups: &'a [Group],
     /// How long the clients run, in milliseconds.
-    pub duration_ms: u64,
+    pub(crate) duration_ms: u64,
     /// The timing and overlap of faults.
-    pub rhythm: Rhythm,
+    pub(crate) rhythm: Rhythm,
     /// Whether a removed node returns without its data, so that `member-change` ends like `replace`.
     pub rejoins_empty: bool,
 }
@@ -115,7 +114,6 @@ impl Profile {
 /// Why no schedule can be drawn.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{}", basics::Error::from(self.clone()))]
-#[non_exhaustive]
 pub enum DrawError {
     /// The cluster has too few nodes for a kind of fault.
     Impossible {
@@ -165,7 +163,7 @@ impl Schedule {
     ///
     /// # Errors
     /// Fails if a kind needs more nodes or the schedule would have too many faults.
-    pub fn draw(draw: &Draw<'_>) -> Result<Schedule, DrawError> {
+    pub(crate) fn draw(draw: &Draw<'_>) -> Result<Schedule, DrawError> {
         let only = Group::only(draw.nodes);
         let all = if draw.groups.is_empty() {
             &only

@@ -95,7 +95,7 @@ mod tests {
         );
         let File { mut schedule } = toml::from_str(&text).unwrap();
         let nodes = Vec::from(["n1", "n2", "n3"].map(Name::from));
-        schedule.complete(1, &nodes);
+        schedule.complete(1, &crate::aim::Group::only(&nodes));
         (schedule, nodes)
     }
 
@@ -127,7 +127,9 @@ mod tests {
         ] {
             let second = format!("{second}, first_start = true");
             let (schedule, nodes) = schedule(&[KILL, &second, "fault = 'kill', at = '1s'"]);
-            let error = schedule.validate(&nodes, 9_000).err();
+            let error = schedule
+                .validate(&crate::aim::Group::only(&nodes), 9_000)
+                .err();
             let error = error.map_or_else(String::new, |error| error.to_string());
             assert_eq!(error.is_empty(), expected.is_empty(), "{error}");
             assert!(error.contains(expected), "{error}");

@@ -31,7 +31,6 @@ by_name!(Event, "event");
 
 /// What a line of a log can show.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Sign {
     /// An event, by the patterns of the definition.
     Event(Event),
@@ -58,7 +57,7 @@ impl Sightings {
     }
 
     /// Returns the number of the newest line.
-    pub fn count(&self) -> u64 {
+    pub(crate) fn count(&self) -> u64 {
         self.count
     }
 

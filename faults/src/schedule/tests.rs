@@ -127,7 +127,11 @@ fn upgrades_leave_the_other_faults_unchanged() {
         let mut schedule = alone.clone();
         let added = schedule.add_upgrades(&draw, upgrades);
         added.expect("there are nodes");
-        assert_eq!(schedule.validate(&nodes, 20_000), Ok(()), "seed {seed}");
+        assert_eq!(
+            schedule.validate(&crate::aim::Group::only(&nodes), 20_000),
+            Ok(()),
+            "seed {seed}"
+        );
         assert_eq!(schedule.faults[0].action.kind(), Kind::Upgrade);
         let (upgraded, mut others): (Vec<Planned>, Vec<Planned>) = (schedule.faults)
             .into_iter()
@@ -256,7 +260,7 @@ fn a_schedule_written_by_hand_is_completed_from_the_seed() {
          fault = \"kill\"\nfor = \"1500ms\"\nuntil = \"1 ok reads\"\norder = [\"n3\"]",
     )
     .expect("a schedule");
-    schedule.complete(1, &nodes(5));
+    schedule.complete(1, &crate::aim::Group::only(&nodes(5)));
     let [cut, kill] = &schedule.faults[..] else {
         panic!("two faults: {schedule:?}");
     };
@@ -275,9 +279,12 @@ fn a_schedule_written_by_hand_is_completed_from_the_seed() {
     let text = toml::to_string(&schedule.faults[1]).expect("a table");
     assert_eq!(toml::from_str(&text), Ok(schedule.faults[1].clone()));
     assert_eq!((&*kill.order[0], kill.order.len()), ("n3", 5));
-    assert_eq!(schedule.validate(&nodes(5), 30_000), Ok(()));
+    assert_eq!(
+        schedule.validate(&crate::aim::Group::only(&nodes(5)), 30_000),
+        Ok(())
+    );
     let again = schedule.clone();
-    schedule.complete(2, &nodes(5));
+    schedule.complete(2, &crate::aim::Group::only(&nodes(5)));
     assert_eq!(
         schedule, again,
         "another seed must not change existing values"
@@ -321,7 +328,7 @@ fn check_edit(edit: impl Fn(&mut Planned), expected: &str) {
     };
     edit(&mut schedule.faults[1]);
     let found = schedule
-        .validate(&nodes(3), 10_000)
+        .validate(&crate::aim::Group::only(&nodes(3)), 10_000)
         .map_err(|error| error.to_string());
     assert_eq!(found.err().unwrap_or_default(), expected);
 }
@@ -416,7 +423,7 @@ fn validation_refuses_what_would_do_nothing() {
         let error = Schedule {
             faults: vec![planned],
         }
-        .validate(&nodes(count), 10);
+        .validate(&crate::aim::Group::only(&nodes(count)), 10);
         assert_eq!(
             error.map_err(|error| error.to_string()),
             Err(expected.to_owned())
@@ -538,7 +545,7 @@ proptest! {
     ) {
         let kinds = if count == 1 { &KINDS[..2] } else { &KINDS };
         let schedule = drawn(seed, kinds, count, duration_ms);
-        prop_assert_eq!(schedule.validate(&nodes(count), duration_ms), Ok(()));
+        prop_assert_eq!(schedule.validate(&crate::aim::Group::only(&nodes(count)), duration_ms), Ok(()));
         prop_assert_eq!(&schedule, &drawn(seed, kinds, count, duration_ms));
         prop_assert!(schedule.faults.is_sorted_by_key(|planned| planned.at_ms));
         if duration_ms >= 5_000 {

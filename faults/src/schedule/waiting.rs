@@ -9,7 +9,6 @@ use crate::target::Name;
 
 /// The observations of a run so far.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Observed {
     /// Leader changes since the start. The initial leader does not count.
     pub leaders: u64,
@@ -58,7 +57,7 @@ pub(crate) struct Progress {
 }
 
 impl Progress {
-    pub fn advance_to(&mut self, now_ms: u64, observed: &Observed) {
+    pub(crate) fn advance_to(&mut self, now_ms: u64, observed: &Observed) {
         self.now_ms = now_ms;
         if std::mem::replace(&mut self.ok_writes, observed.ok_writes) != observed.ok_writes {
             self.written_ms = now_ms;
@@ -170,7 +169,7 @@ pub(crate) struct Waiting {
 
 impl Waiting {
     /// Counts from this moment, not from the start of the run.
-    pub fn since(seen: &Observed, progress: &Progress) -> Self {
+    pub(crate) fn since(seen: &Observed, progress: &Progress) -> Self {
         let line = progress.sightings.count();
         Waiting {
             since: Baseline::new(progress.now_ms, seen, line),
@@ -180,7 +179,7 @@ impl Waiting {
     }
 
     /// For conditions that were not looked at while the lines up to this one were found.
-    pub fn after_line(line: u64) -> Self {
+    pub(crate) fn after_line(line: u64) -> Self {
         Waiting {
             line,
             ..Waiting::default()
@@ -188,7 +187,7 @@ impl Waiting {
     }
 
     /// Returns the condition that is to be met next, and when time alone will meet it.
-    pub fn next<'a>(&self, all: &'a [Condition]) -> Option<(&'a Condition, Option<u64>)> {
+    pub(crate) fn next<'a>(&self, all: &'a [Condition]) -> Option<(&'a Condition, Option<u64>)> {
         let next = all.get(self.met)?;
         let end_ms = match next {
             Condition::Time(time_ms) | Condition::Within(_, time_ms) => {
@@ -200,7 +199,12 @@ impl Waiting {
     }
 
     /// Advances with the latest observations, and returns whether all conditions are met.
-    pub fn advance(&mut self, all: &[Condition], now: &Observed, progress: &Progress) -> bool {
+    pub(crate) fn advance(
+        &mut self,
+        all: &[Condition],
+        now: &Observed,
+        progress: &Progress,
+    ) -> bool {
         while let Some(next) = all.get(self.met) {
             if !self.since.has_met(next, now, progress) {
                 self.line = progress.sightings.count();

@@ -24,7 +24,6 @@ pub enum Part {
 /// The order in which an empty node becomes a member and starts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, VariantArray, IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-#[non_exhaustive]
 pub enum JoinOrder {
     /// It is added while it is down, and then started.
     AddFirst,

@@ -5,7 +5,6 @@ use crate::evidence::FailpointHit;
 
 /// What a failpoint is to do, once.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Arming {
     /// The point's name.
     pub point: String,

@@ -22,28 +22,36 @@ use super::{
 pub(crate) struct Log(Arc<Mutex<Vec<String>>>);
 
 impl Log {
-    pub fn push(&self, line: String) {
+    fn push(&self, line: String) {
         self.0
             .lock()
             .expect("no test panics while it holds the log")
             .push(line);
     }
 
-    pub fn lines(&self) -> Vec<String> {
+    pub(crate) fn lines(&self) -> Vec<String> {
         self.0
             .lock()
             .expect("no test panics while it holds the log")
             .clone()
     }
 
-    /// Returns only the ledger's lines.
-    pub fn ledger_text(&self) -> String {
-        let lines = self.lines();
-        lines
-            .iter()
-            .filter(|line| line.starts_with('{'))
-            .map(|line| format!("{line}\n"))
-            .collect()
+    /// Returns the undos that the ledger has noted and not marked as done, oldest first.
+    pub(crate) fn open_undos(&self) -> Vec<(u64, crate::kinds::Undo)> {
+        let mut open = Vec::new();
+        for line in self.lines().iter().filter(|line| line.starts_with('{')) {
+            let mut note: serde_json::Value =
+                serde_json::from_str(line).expect("a line of the ledger");
+            let id = note["id"].as_u64().expect("a fault's id");
+            match note["note"] == "undo" {
+                true => open.push((
+                    id,
+                    serde_json::from_value(note["undo"].take()).expect("an undo"),
+                )),
+                false => open.retain(|(noted, _)| *noted != id),
+            }
+        }
+        open
     }
 }
 
@@ -117,7 +125,7 @@ pub(crate) struct Fake {
 
 impl Fake {
     /// Creates running nodes n1, n2, … with no links cut.
-    pub fn new(nodes: usize) -> Self {
+    pub(crate) fn new(nodes: usize) -> Self {
         let names: Vec<Name> = (1..=nodes).map(|i| format!("n{i}").into()).collect();
         let running = |(i, name): (usize, &Name)| (name.clone(), (NodeState::Running, i as i64));
         let state = State {
@@ -151,7 +159,7 @@ impl Fake {
         }
     }
 
-    pub fn without_network(nodes: usize) -> Self {
+    pub(crate) fn without_network(nodes: usize) -> Self {
         Fake {
             has_network: false,
             ..Fake::new(nodes)
@@ -159,12 +167,12 @@ impl Fake {
     }
 
     /// Makes every call fail after `calls` more have succeeded. With `None`, all calls succeed.
-    pub fn fail_after(&self, calls: Option<usize>) {
+    pub(crate) fn fail_after(&self, calls: Option<usize>) {
         self.lock().calls_left = calls;
     }
 
     /// Every node sends one packet to every other.
-    pub fn traffic(&self) {
+    pub(crate) fn traffic(&self) {
         let mut state = self.lock();
         for rule in state.rules.clone() {
             let counts = state.counts.entry(rule.fault).or_default();
@@ -175,18 +183,18 @@ impl Fake {
     }
 
     /// Simulates an unsynced write on every node, which hits every disk rule.
-    pub fn write(&self) {
+    pub(crate) fn write(&self) {
         let mut state = self.lock();
         state.unsynced_bytes += 8;
         state.disk_rules.values_mut().for_each(|hits| *hits += 1);
     }
 
-    pub fn state_of(&self, node: &str) -> NodeState {
+    pub(crate) fn state_of(&self, node: &str) -> NodeState {
         self.lock().nodes[node].0
     }
 
     /// The versions that the nodes run, in order; `-` for one that does not run.
-    pub fn running_versions(&self) -> String {
+    pub(crate) fn running_versions(&self) -> String {
         let state = self.lock();
         let shown = self.names.iter().map(|name| match state.nodes[name].0 {
             NodeState::Dead => "-",
@@ -195,18 +203,18 @@ impl Fake {
         shown.collect::<Vec<_>>().join(" ")
     }
 
-    pub fn part_of(&self, node: &str) -> Part {
+    pub(crate) fn part_of(&self, node: &str) -> Part {
         self.lock().parts[node]
     }
 
-    pub fn cuts(&self) -> Vec<Link> {
+    pub(crate) fn cuts(&self) -> Vec<Link> {
         let state = self.lock();
         let links: BTreeSet<&Link> = state.rules.iter().flat_map(|rule| &rule.links).collect();
         links.into_iter().cloned().collect()
     }
 
     /// Makes the node reach its limit. Running out of memory or descriptors also makes it exit.
-    pub fn exhaust(&self, node: &str, resource: Resource) {
+    pub(crate) fn exhaust(&self, node: &str, resource: Resource) {
         let mut state = self.lock();
         if let Some((_, was_reached)) = state.limits.get_mut(&(resource, node.into())) {
             *was_reached = true;
@@ -216,14 +224,14 @@ impl Fake {
         }
     }
 
-    pub fn limit_of(&self, node: &str, resource: Resource) -> Option<u64> {
+    pub(crate) fn limit_of(&self, node: &str, resource: Resource) -> Option<u64> {
         let state = self.lock();
         let limit = state.limits.get(&(resource, node.into()));
         limit.map(|(amount, _)| *amount)
     }
 
     /// Returns whether all nodes are running and no rules, distortions or limits remain.
-    pub fn is_healthy(&self) -> bool {
+    pub(crate) fn is_healthy(&self) -> bool {
         let state = self.lock();
         state.rules.is_empty()
             && state.clocks.values().all(Vec::is_empty)

@@ -98,10 +98,9 @@ impl From<FileAccess> for String {
 
 /// A crash of a node that waits on its disk for an operation. It happens once.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Trap {
     /// The operations that it counts.
-    pub access: FileAccess,
+    pub(crate) access: FileAccess,
     /// It waits for the nth of them, counting from 1.
     pub nth: u64,
     /// It then moves on by this many operations on any file. Reads do not count.
@@ -135,7 +134,6 @@ impl Trap {
 /// What is done to whole files. Of those that match `path`, sorted by path, `file_ppm` chooses one,
 /// in millionths.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the variants explain their fields")]
 pub enum Harm {
     /// Cuts a file at `offset_ppm` millionths of its `last_bytes`. 0 stands for the whole file.

@@ -176,6 +176,7 @@ pub trait Network {
         self.can(NetworkAbility::TreatPackets)
     }
 
+    /// Returns the interface for cuts that count packets, or the reason it is unavailable.
     fn counted_cuts(&self) -> Result<&dyn CountedCuts, Unavailable> {
         Err(Unavailable {
             cause: "only the sandbox's switch counts packets".into(),

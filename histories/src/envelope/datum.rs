@@ -16,7 +16,6 @@ pub type Members = Vec<(String, Datum)>;
 
 /// A value in a log.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Datum {
     /// `null`, `None` or `<nil>`.
     Null,
@@ -40,7 +39,7 @@ impl Datum {
     }
 
     /// Reads a value without quotes or brackets.
-    pub fn of_word(word: &str) -> Datum {
+    pub(crate) fn of_word(word: &str) -> Datum {
         let is_number = || match word.as_bytes() {
             [b'1'..=b'9', rest @ ..] if rest.iter().all(u8::is_ascii_digit) => true,
             [b'0'..=b'9' | b'-', ..] => json::parse(word).is_ok(),

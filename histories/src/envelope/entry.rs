@@ -65,7 +65,6 @@ const ALARMING: [&str; 16] = [
 
 /// One line, without its envelope.
 #[derive(Debug, Clone, Default, PartialEq)]
-#[non_exhaustive]
 pub struct Entry {
     /// The program's fields.
     pub fields: Members,
@@ -80,7 +79,7 @@ pub struct Entry {
     /// Its place in the source, such as `raft.go:9`.
     pub location: Option<String>,
     /// Whether its level is a warning or worse.
-    pub is_alarming: bool,
+    pub(crate) is_alarming: bool,
     /// Whether it had an envelope.
     pub is_logged: bool,
     /// How many of the first fields lay around the message or the map that held the others.
@@ -95,14 +94,13 @@ pub struct Entry {
 
 /// A time in a line.
 #[derive(Debug, Clone, PartialEq)]
-#[non_exhaustive]
 pub struct Stamp {
     /// The name of its field.
     pub name: String,
     /// As it was written.
-    pub value: Datum,
+    pub(crate) value: Datum,
     /// Whether it counts milliseconds, as the `time` of pino does.
-    pub is_in_ms: bool,
+    pub(crate) is_in_ms: bool,
 }
 
 impl Stamp {

@@ -34,7 +34,7 @@ pub(crate) struct Form {
 
 impl Moment {
     /// Reads a text that is one moment. Go adds words after the zone, as in `+0100 CET m=+0.5`.
-    pub fn parse(text: &str) -> Option<Moment> {
+    pub(crate) fn parse(text: &str) -> Option<Moment> {
         let mut scanner = Scanner::new(text.trim_end());
         let moment = take(&mut scanner)?;
         let is_whole = scanner.peek().is_none() || moment.form.has_zone && scanner.take(b' ');
@@ -42,7 +42,7 @@ impl Moment {
     }
 
     /// Returns the place of the first moment in prose.
-    pub fn find(prose: &str) -> Option<(Range<usize>, Moment)> {
+    pub(crate) fn find(prose: &str) -> Option<(Range<usize>, Moment)> {
         let bytes = prose.as_bytes();
         let begins = |at: &usize| {
             let before = at.checked_sub(1).map_or(b' ', |before| bytes[before]);

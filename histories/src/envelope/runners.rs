@@ -16,14 +16,14 @@ pub(super) struct Tests {
 }
 
 impl Tests {
-    pub fn follow(&mut self, line: &str) {
+    pub(crate) fn follow(&mut self, line: &str) {
         if let Some((name, is_start)) = named(line) {
             self.enter(name.to_owned(), is_start);
         }
     }
 
     /// Follows `go test -json`, which interleaves packages and names the test of most lines.
-    pub fn follow_package(&mut self, package: &str, test: &str, line: &str) {
+    pub(crate) fn follow_package(&mut self, package: &str, test: &str, line: &str) {
         let is_first = self.first_package.get_or_insert_with(|| package.to_owned()) == package;
         let in_line = named(line);
         let name = test.split('/').next().filter(|name| !name.is_empty());
@@ -51,7 +51,7 @@ impl Tests {
         });
     }
 
-    pub fn current(&self) -> Option<&str> {
+    pub(crate) fn current(&self) -> Option<&str> {
         self.current.as_deref()
     }
 }

@@ -34,7 +34,7 @@ struct Template {
 }
 
 impl<'f> Templates<'f> {
-    pub fn new(is_wanted: &'f dyn Fn(&Entry) -> bool, is_telling: fn(&str) -> bool) -> Self {
+    pub(crate) fn new(is_wanted: &'f dyn Fn(&Entry) -> bool, is_telling: fn(&str) -> bool) -> Self {
         Templates {
             is_wanted,
             is_telling,
@@ -46,7 +46,7 @@ impl<'f> Templates<'f> {
     }
 
     /// Returns what `reader` would, and the number of the template that fitted.
-    pub fn read(&mut self, reader: &mut Reader, line: &'f str) -> (&Line, Option<usize>) {
+    pub(crate) fn read(&mut self, reader: &mut Reader, line: &'f str) -> (&Line, Option<usize>) {
         if let Some(number) = self.known.find(line, &mut self.words)
             && self.known.meanings[number].fill(&self.words).is_some()
         {

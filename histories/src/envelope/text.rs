@@ -13,7 +13,6 @@ const MESSAGE_BYTES_MIN: usize = 10;
 
 /// What is wrong with a line.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Damage {
     /// It ends within an object or a string.
     EndsEarly,

@@ -61,7 +61,7 @@ impl Events {
 
 impl Stamps<'_> {
     /// Reserves capacity for an estimated number of further events, up to a cap.
-    pub fn reserve(&mut self, events: usize) {
+    pub(crate) fn reserve(&mut self, events: usize) {
         let events = events.min(RESERVED_EVENTS_MAX);
         self.times.reserve(events);
         self.slots.reserve(events);
@@ -71,14 +71,14 @@ impl Stamps<'_> {
 
 impl Contents<'_> {
     /// Reserves capacity for an estimated number of further events, up to a cap.
-    pub fn reserve(&mut self, events: usize) {
+    pub(crate) fn reserve(&mut self, events: usize) {
         let events = events.min(RESERVED_EVENTS_MAX);
         self.values.reserve(events);
         self.fs.reserve(events);
     }
 
     /// Assigns the nodes just pushed to `path_nodes` to the event at `position`.
-    pub fn end_path(&mut self, position: u32) {
+    pub(crate) fn end_path(&mut self, position: u32) {
         let end = u32::try_from(self.path_nodes.len());
         self.paths
             .push((position, end.expect("paths of less than 16 GB")));

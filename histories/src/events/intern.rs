@@ -28,28 +28,28 @@ pub(crate) struct Symbols {
 
 impl Symbols {
     /// Returns the symbol for `name`, adding it if it is new.
-    pub fn intern(&mut self, name: &str) -> Symbol {
+    pub(crate) fn intern(&mut self, name: &str) -> Symbol {
         self.intern_with(name, || name.into())
     }
 
     /// Like `intern`, but shares the string instead of copying it.
-    pub fn intern_shared(&mut self, name: &Arc<str>) -> Symbol {
+    pub(crate) fn intern_shared(&mut self, name: &Arc<str>) -> Symbol {
         self.intern_with(name, || name.clone())
     }
 
     /// Returns the symbol for `name`, if it is already interned.
-    pub fn find(&self, name: &str) -> Option<Symbol> {
+    pub(crate) fn find(&self, name: &str) -> Option<Symbol> {
         let same = |number: u32| *self.names[number as usize] == *name;
         self.numbers.find(hash_text(name), same).map(Symbol)
     }
 
     #[inline]
-    pub fn name(&self, symbol: Symbol) -> &Arc<str> {
+    pub(crate) fn name(&self, symbol: Symbol) -> &Arc<str> {
         &self.names[symbol.number()]
     }
 
     /// Returns all names, indexed by symbol number.
-    pub fn names(&self) -> &[Arc<str>] {
+    pub(crate) fn names(&self) -> &[Arc<str>] {
         &self.names
     }
 
@@ -78,7 +78,7 @@ pub(crate) struct HashIndex {
 impl HashIndex {
     /// Returns the number that has this hash and satisfies `same`.
     #[inline]
-    pub fn find(&self, hash: u32, same: impl Fn(u32) -> bool) -> Option<u32> {
+    pub(crate) fn find(&self, hash: u32, same: impl Fn(u32) -> bool) -> Option<u32> {
         if self.slots.is_empty() {
             return None;
         }
@@ -95,14 +95,14 @@ impl HashIndex {
 
     /// Brings the slots of these hashes into the cache. In a large table each lookup waits for
     /// memory, and these loads wait together.
-    pub fn prefetch<'h>(&self, hashes: impl Iterator<Item = &'h u32>) {
+    pub(crate) fn prefetch<'h>(&self, hashes: impl Iterator<Item = &'h u32>) {
         let mask = self.slots.len().wrapping_sub(1);
         let slots = hashes.filter_map(|hash| self.slots.get(*hash as usize & mask));
         std::hint::black_box(slots.fold(0, |all, slot| all ^ slot.0));
     }
 
     /// Assigns the next number to an item that is not yet in the table.
-    pub fn add(&mut self, hash: u32) -> u32 {
+    pub(crate) fn add(&mut self, hash: u32) -> u32 {
         assert!(
             self.len < NUMBERS_MAX,
             "more than 2^32 different names do not fit into memory"
@@ -117,7 +117,7 @@ impl HashIndex {
     }
 
     /// Makes room for `more` items.
-    pub fn reserve(&mut self, more: usize) {
+    pub(crate) fn reserve(&mut self, more: usize) {
         let needed = ((self.len + more) * 2).next_power_of_two().max(16);
         if needed > self.slots.len() {
             let before = std::mem::replace(&mut self.slots, vec![(0, 0); needed]);
@@ -127,7 +127,7 @@ impl HashIndex {
         }
     }
 
-    pub fn heap_bytes(&self) -> usize {
+    pub(crate) fn heap_bytes(&self) -> usize {
         self.slots.capacity() * size_of::<(u32, u32)>()
     }
 
@@ -154,7 +154,7 @@ pub(crate) struct FoldedHasher(u64);
 
 impl FoldedHasher {
     #[inline]
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         static SEED: OnceLock<u64> = OnceLock::new();
         FoldedHasher(*SEED.get_or_init(|| RandomState::new().build_hasher().finish()))
     }
@@ -166,7 +166,7 @@ impl FoldedHasher {
 
     /// Mixes in two words with one multiplication.
     #[inline]
-    pub fn fold_both(&mut self, first: u64, second: u64) {
+    pub(crate) fn fold_both(&mut self, first: u64, second: u64) {
         let product = u128::from(self.0 ^ first) * u128::from(second ^ 0x9e37_79b9_7f4a_7c15);
         self.0 = (product >> 64) as u64 ^ product as u64;
     }

@@ -30,13 +30,13 @@ impl Packed {
     /// Nil, which also means "no key".
     pub const NIL: Packed = Packed(CONSTANT);
     /// `false`.
-    pub const FALSE: Packed = Packed(CONSTANT | 1 << TAG_BITS);
+    pub(crate) const FALSE: Packed = Packed(CONSTANT | 1 << TAG_BITS);
     /// `true`.
     pub const TRUE: Packed = Packed(CONSTANT | 2 << TAG_BITS);
 
     /// Packs a boolean.
     #[inline]
-    pub fn from_bool(truth: bool) -> Self {
+    pub(crate) fn from_bool(truth: bool) -> Self {
         if truth { Self::TRUE } else { Self::FALSE }
     }
 
@@ -54,7 +54,7 @@ impl Packed {
 
     /// Packs a list of two integers, if each fits 30 bits.
     #[inline]
-    pub fn from_pair(first: i64, second: i64) -> Option<Self> {
+    pub(crate) fn from_pair(first: i64, second: i64) -> Option<Self> {
         let half = |number: i64| {
             let shifted = number << (64 - HALF_BITS);
             let fits = shifted >> (64 - HALF_BITS) == number;
@@ -98,19 +98,19 @@ impl Packed {
 
     /// Returns true if the value is stored inline, and so is the same in every history.
     #[inline]
-    pub fn is_inline(self) -> bool {
+    fn is_inline(self) -> bool {
         self.0 & IN_TABLE != IN_TABLE
     }
 
     /// Returns the index into the history's value table, or `None` for an inline value.
     #[inline]
-    pub fn table_number(self) -> Option<usize> {
+    pub(crate) fn table_number(self) -> Option<usize> {
         (!self.is_inline()).then_some((self.0 >> TAG_BITS) as usize)
     }
 
     /// Returns the raw bits, for use as a lookup key.
     #[inline]
-    pub fn to_bits(self) -> u64 {
+    pub(crate) fn to_bits(self) -> u64 {
         self.0
     }
 

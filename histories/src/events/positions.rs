@@ -17,7 +17,7 @@ pub(crate) struct Positions {
 impl Positions {
     /// Stores `annotation` unless it is empty. Events must be pushed in order.
     #[inline]
-    pub fn push(&mut self, event: u32, annotation: impl Into<Annotation>) {
+    pub(crate) fn push(&mut self, event: u32, annotation: impl Into<Annotation>) {
         let annotation = annotation.into();
         let (parts, position) = (annotation.parts(), annotation.position);
         if parts != 0 {
@@ -29,30 +29,30 @@ impl Positions {
     }
 
     /// Returns the event's annotation, which is empty if none was stored.
-    pub fn get(&self, event: usize) -> Annotation {
+    pub(crate) fn get(&self, event: usize) -> Annotation {
         let found = self.at.binary_search_by_key(&event, |at| *at as usize);
         found.map_or_else(|_| Annotation::default(), |at| self.row(at).1)
     }
 
     /// Returns the number of events with an annotation.
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.at.len()
     }
 
     /// Iterates over `(event, annotation)` pairs.
-    pub fn iter(&self) -> impl Iterator<Item = (u32, Annotation)> + Clone + '_ {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (u32, Annotation)> + Clone + '_ {
         (0..self.len()).map(|at| self.row(at))
     }
 
     /// Moves the rows of `other` to the end, adding `base` to their event positions.
-    pub fn append(&mut self, other: &mut Positions, base: u32) {
+    pub(crate) fn append(&mut self, other: &mut Positions, base: u32) {
         self.at.extend(other.at.iter().map(|at| base + at));
         self.parts.append(&mut other.parts);
         self.changes.append(&mut other.changes);
         self.as_ofs.append(&mut other.as_ofs);
     }
 
-    pub fn heap_bytes(&self) -> usize {
+    pub(crate) fn heap_bytes(&self) -> usize {
         let numbers = self.changes.capacity() + self.as_ofs.capacity();
         self.at.capacity() * size_of::<u32>() + self.parts.capacity() + numbers * size_of::<u64>()
     }

@@ -22,7 +22,7 @@ pub(crate) struct Processes {
 impl Processes {
     /// Returns the slot of `process`, assigning one if it is new.
     #[inline]
-    pub fn slot(&mut self, process: Process) -> u32 {
+    pub(crate) fn slot(&mut self, process: Process) -> u32 {
         match process {
             Process::Nemesis => NEMESIS,
             Process::Client(client) => self.client_slot(client),
@@ -30,7 +30,7 @@ impl Processes {
     }
 
     #[inline]
-    pub fn client_slot(&mut self, client: u64) -> u32 {
+    pub(crate) fn client_slot(&mut self, client: u64) -> u32 {
         if client < DIRECT_MAX {
             match self.direct.get(client as usize) {
                 Some(slot) if *slot != 0 => slot - 1,
@@ -47,7 +47,7 @@ impl Processes {
     }
 
     #[inline]
-    pub fn process(&self, slot: u32) -> Process {
+    pub(crate) fn process(&self, slot: u32) -> Process {
         if slot == NEMESIS {
             Process::Nemesis
         } else {
@@ -57,17 +57,17 @@ impl Processes {
 
     /// Returns the client ID in `slot`, which must not be `NEMESIS`.
     #[inline]
-    pub fn client(&self, slot: u32) -> u64 {
+    pub(crate) fn client(&self, slot: u32) -> u64 {
         self.clients[slot as usize]
     }
 
     /// Returns all client IDs, indexed by slot.
-    pub fn clients(&self) -> &[u64] {
+    pub(crate) fn clients(&self) -> &[u64] {
         &self.clients
     }
 
     /// Returns the number of client processes.
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.clients.len()
     }
 

@@ -13,7 +13,7 @@ pub(crate) struct Steps {
 
 impl Steps {
     #[inline(always)]
-    pub fn push(&mut self, number: u64) {
+    pub(crate) fn push(&mut self, number: u64) {
         if self.len >= 2 && self.listed.is_empty() && number == self.even(self.len) {
             self.len += 1;
         } else {
@@ -40,7 +40,7 @@ impl Steps {
 
     /// Returns the number at `at`, which must be in bounds.
     #[inline]
-    pub fn get(&self, at: usize) -> u64 {
+    pub(crate) fn get(&self, at: usize) -> u64 {
         if self.listed.is_empty() {
             self.even(at)
         } else {
@@ -49,7 +49,7 @@ impl Steps {
     }
 
     /// Appends `len` consecutive numbers, starting at `first`.
-    pub fn count_from(&mut self, first: u64, len: usize) {
+    pub(crate) fn count_from(&mut self, first: u64, len: usize) {
         if len == 0 {
             return;
         }
@@ -66,7 +66,7 @@ impl Steps {
     }
 
     /// Adds the same number `len` times.
-    pub fn repeat(&mut self, number: u64, len: usize) {
+    pub(crate) fn repeat(&mut self, number: u64, len: usize) {
         for done in 0..len {
             self.push(number);
             if self.len >= 2 && self.listed.is_empty() && self.step == 0 {
@@ -77,7 +77,7 @@ impl Steps {
     }
 
     /// Appends the numbers of `other`, adding `base` to each.
-    pub fn append(&mut self, other: &Steps, base: u64) {
+    pub(crate) fn append(&mut self, other: &Steps, base: u64) {
         if other.listed.is_empty() && other.step == 1 {
             self.count_from(other.first.wrapping_add(base), other.len);
             return;
@@ -87,7 +87,7 @@ impl Steps {
         }
     }
 
-    pub fn heap_bytes(&self) -> usize {
+    pub(crate) fn heap_bytes(&self) -> usize {
         self.listed.capacity() * size_of::<u64>()
     }
 

@@ -48,7 +48,7 @@ struct Vacant(u32);
 
 impl Values {
     /// Packs a value, interning it if necessary.
-    pub fn pack(&mut self, value: &Value) -> Packed {
+    pub(crate) fn pack(&mut self, value: &Value) -> Packed {
         match value {
             Value::Nil => Packed::NIL,
             Value::Bool(truth) => Packed::from_bool(*truth),
@@ -73,11 +73,11 @@ impl Values {
         }
     }
 
-    pub fn pack_text(&mut self, text: &str) -> Packed {
+    pub(crate) fn pack_text(&mut self, text: &str) -> Packed {
         self.pack_with(text, || text.into())
     }
 
-    pub fn pack_int(&mut self, number: i64) -> Packed {
+    pub(crate) fn pack_int(&mut self, number: i64) -> Packed {
         let inline = Packed::from_int(number).ok_or(());
         inline.unwrap_or_else(|()| {
             let unknown = self.find_wide(number);
@@ -91,18 +91,18 @@ impl Values {
     /// Starts a list or map and returns a marker for [`Values::end_list`] or
     /// [`Values::discard_list`].
     #[inline]
-    pub fn begin(&self) -> usize {
+    pub(crate) fn begin(&self) -> usize {
         self.open.len()
     }
 
     /// Adds an element to the innermost open list.
     #[inline]
-    pub fn add(&mut self, element: Packed) {
+    pub(crate) fn add(&mut self, element: Packed) {
         self.open.push(element);
     }
 
     /// Packs the elements added since `begin` as a list.
-    pub fn end_list(&mut self, begin: usize) -> Packed {
+    pub(crate) fn end_list(&mut self, begin: usize) -> Packed {
         let packed = self.find_list(&self.open[begin..]).unwrap_or_else(|hash| {
             let stored = store_list(&self.open[begin..], &mut self.small, &mut self.elements);
             self.insert(hash, stored)
@@ -112,7 +112,7 @@ impl Values {
     }
 
     /// Makes room for more `lists`, which have these `elements` in all.
-    pub fn reserve(&mut self, lists: usize, elements: usize) {
+    pub(crate) fn reserve(&mut self, lists: usize, elements: usize) {
         self.numbers.reserve(lists);
         self.stored.reserve(lists);
         self.hashes.reserve(lists);
@@ -120,7 +120,7 @@ impl Values {
     }
 
     /// Packs many lists, faster than one by one.
-    pub fn pack_lists(&mut self, lists: &[impl AsRef<[Packed]>]) -> Vec<Packed> {
+    pub(crate) fn pack_lists(&mut self, lists: &[impl AsRef<[Packed]>]) -> Vec<Packed> {
         let (mut packed, mut hashes) = (Vec::with_capacity(lists.len()), Vec::new());
         for batch in lists.chunks(PREFETCHED) {
             hashes.extend(batch.iter().map(|list| self.hash_of(list.as_ref())));
@@ -136,12 +136,12 @@ impl Values {
     }
 
     /// Discards the elements added since `begin`.
-    pub fn discard_list(&mut self, begin: usize) {
+    pub(crate) fn discard_list(&mut self, begin: usize) {
         self.open.truncate(begin);
     }
 
     /// Returns the packed form of `value`, if it is inline or already interned.
-    pub fn find(&self, value: &Value) -> Option<Packed> {
+    pub(crate) fn find(&self, value: &Value) -> Option<Packed> {
         let all = |values: &mut dyn Iterator<Item = &Value>| -> Option<Vec<Packed>> {
             values.map(|value| self.find(value)).collect()
         };
@@ -162,7 +162,7 @@ impl Values {
     }
 
     /// Unpacks a value of this history.
-    pub fn value_of(&self, packed: Packed) -> Value {
+    pub(crate) fn value_of(&self, packed: Packed) -> Value {
         let Some(number) = packed.table_number() else {
             return packed.inline_value().unwrap_or_default();
         };
@@ -192,7 +192,7 @@ impl Values {
 
     /// Returns the string, if `packed` is text.
     #[inline]
-    pub fn text(&self, packed: Packed) -> Option<&str> {
+    pub(crate) fn text(&self, packed: Packed) -> Option<&str> {
         match self.stored[packed.table_number()?] {
             Stored::Text(at) => Some(&self.texts[at as usize]),
             _ => None,
@@ -201,7 +201,7 @@ impl Values {
 
     /// Returns the elements, if `packed` is a list.
     #[inline]
-    pub fn list(&self, packed: Packed) -> Option<List<'_>> {
+    pub(crate) fn list(&self, packed: Packed) -> Option<List<'_>> {
         let Some(number) = packed.table_number() else {
             let (first, second) = packed.as_pair()?;
             return Some(List::pair(first, second));
@@ -218,17 +218,17 @@ impl Values {
     }
 
     /// Returns all interned strings.
-    pub fn texts(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn texts(&self) -> impl Iterator<Item = &str> {
         self.texts.iter().map(|text| &**text)
     }
 
     /// Returns the number of interned values.
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.stored.len()
     }
 
     /// Interns all values of `other`. Returns their new packed forms, indexed by old number.
-    pub fn append(&mut self, other: &Values) -> Vec<Packed> {
+    pub(crate) fn append(&mut self, other: &Values) -> Vec<Packed> {
         let mut remapped: Vec<Packed> = Vec::with_capacity(other.len());
         for (number, stored) in other.stored.iter().enumerate() {
             if number % PREFETCHED == 0 {
@@ -266,7 +266,7 @@ impl Values {
     }
 
     /// Returns heap usage in bytes, excluding string contents.
-    pub fn heap_bytes(&self) -> usize {
+    pub(crate) fn heap_bytes(&self) -> usize {
         self.stored.capacity() * size_of::<Stored>()
             + self.hashes.capacity() * size_of::<u32>()
             + self.texts.capacity() * size_of::<Arc<str>>()

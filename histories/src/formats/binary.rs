@@ -267,7 +267,7 @@ pub(crate) struct IncrementalReader {
 
 impl IncrementalReader {
     /// Consumes the next bytes and returns the events of the chunks they complete.
-    pub fn take(&mut self, bytes: &[u8]) -> Result<Events, ReadError> {
+    pub(crate) fn take(&mut self, bytes: &[u8]) -> Result<Events, ReadError> {
         self.rest.extend_from_slice(bytes);
         let mut events = Events::new();
         let mut at = 0;

@@ -50,7 +50,7 @@ pub(crate) enum BlockError {
 
 impl<R: Read> Blocks<R> {
     /// Creates a reader that fails if the source exceeds `bytes_max`.
-    pub fn new(source: R, bytes_max: u64) -> Self {
+    pub(crate) fn new(source: R, bytes_max: u64) -> Self {
         Blocks {
             source,
             rest: Vec::new(),
@@ -64,7 +64,7 @@ impl<R: Read> Blocks<R> {
     /// Overwrites `block` with the next block. Returns false at the end of the source.
     ///
     /// Only the source's last line may lack a newline. A leading byte order mark is removed.
-    pub fn next_into(&mut self, block: &mut Vec<u8>) -> Result<bool, BlockError> {
+    pub(crate) fn next_into(&mut self, block: &mut Vec<u8>) -> Result<bool, BlockError> {
         block.clear();
         block.append(&mut self.rest);
         while !self.ended {

@@ -10,18 +10,17 @@ use crate::validate::{At, Inconsistency};
 #[derive(Debug, thiserror::Error)]
 pub struct ReadError {
     /// The history's name, usually its path.
-    pub file: String,
+    pub(crate) file: String,
     /// The 1-based line, if the error has one.
     pub line: Option<u32>,
     /// The 1-based column in characters, if known.
-    pub column: Option<u32>,
+    pub(crate) column: Option<u32>,
     /// The cause.
     pub kind: ReadErrorKind,
 }
 
 /// The reason that a history cannot be read.
 #[derive(Debug)]
-#[non_exhaustive]
 pub enum ReadErrorKind {
     /// An I/O error occurred.
     Unreadable(io::Error),

@@ -66,7 +66,7 @@ pub(crate) struct Fields {
 
 impl Fields {
     /// Sets a field. For an unknown field, records only the name.
-    pub fn set(&mut self, style: Style, name: &str, value: Value) {
+    pub(crate) fn set(&mut self, style: Style, name: &str, value: Value) {
         let field = match name {
             // Jepsen's records hold -1 until they are stamped.
             "index" | "time" if style == Style::Edn && value == Value::Int(-1) => return,
@@ -94,7 +94,7 @@ impl Fields {
 
     /// Refuses a field that was set twice. Call it after parsing, so that a torn line is reported
     /// as torn.
-    pub fn refuse_repeats(&self) -> Result<(), ReadError> {
+    pub(crate) fn refuse_repeats(&self) -> Result<(), ReadError> {
         match &self.repeated {
             Some(name) => Err(self.malformed(format!("expected {name} once, found it twice"))),
             None => Ok(()),
@@ -102,7 +102,7 @@ impl Fields {
     }
 
     /// Returns the event's position in the system's log, and whether it is marked as final.
-    pub fn annotation(&self) -> Annotation {
+    pub(crate) fn annotation(&self) -> Annotation {
         let position = Position {
             change: self.position.as_ref().and_then(whole),
             as_of: self.as_of.as_ref().and_then(whole),
@@ -113,7 +113,7 @@ impl Fields {
     }
 
     /// Builds an error at this event's location.
-    pub fn malformed(&self, what: String) -> ReadError {
+    pub(crate) fn malformed(&self, what: String) -> ReadError {
         self.locate(ReadErrorKind::Malformed(what))
     }
 
@@ -150,7 +150,7 @@ pub(crate) struct HistoryBuilder {
 }
 
 impl HistoryBuilder {
-    pub fn new(style: Style) -> Self {
+    pub(crate) fn new(style: Style) -> Self {
         HistoryBuilder {
             style,
             events: Events::new(),
@@ -168,7 +168,7 @@ impl HistoryBuilder {
     /// # Errors
     ///
     /// Fails if this operation has a process and the earlier ones had none.
-    pub fn assign_process(&mut self, fields: &mut Fields) -> Result<(), ReadError> {
+    pub(crate) fn assign_process(&mut self, fields: &mut Fields) -> Result<(), ReadError> {
         if fields.process.as_ref().and_then(Value::as_text) == Some("nemesis") {
             return Ok(());
         }
@@ -191,7 +191,7 @@ impl HistoryBuilder {
     /// # Errors
     ///
     /// Fails if a required field is missing or a field has the wrong type.
-    pub fn push(&mut self, mut fields: Fields) -> Result<Event, ReadError> {
+    pub(crate) fn push(&mut self, mut fields: Fields) -> Result<Event, ReadError> {
         if fields.kind.is_none() && !fields.unknown.is_empty() {
             fields.unknown.truncate(UNKNOWN_MAX);
             return Err(fields.malformed(format!(
@@ -222,7 +222,7 @@ impl HistoryBuilder {
     /// Adds the first line of `text` by the fast path and returns its length, with the line ending.
     /// Returns `None` if it is not plain, or differs from earlier lines in having an index or time.
     #[inline]
-    pub fn push_plain(&mut self, text: &[u8], line: u32) -> Option<usize> {
+    pub(crate) fn push_plain(&mut self, text: &[u8], line: u32) -> Option<usize> {
         let path_start = self.events.path_nodes.len();
         let (event, length) = plain::read(text, self.style, &mut self.events, &mut self.cache)?;
         let (indexed, timed) = (event.index.is_some(), event.time_ns.is_some());
@@ -254,7 +254,7 @@ impl HistoryBuilder {
 
     /// Appends the events of `other`, adding `line_base` to their line numbers. Returns false if
     /// only one of the two has indexes, or only one has times.
-    pub fn append(&mut self, mut other: HistoryBuilder, line_base: u32) -> bool {
+    pub(crate) fn append(&mut self, mut other: HistoryBuilder, line_base: u32) -> bool {
         for (mine, others) in [
             (&mut self.indexed, other.indexed),
             (&mut self.timed, other.timed),
@@ -276,31 +276,31 @@ impl HistoryBuilder {
         true
     }
 
-    pub fn reserve(&mut self, events: usize) {
+    pub(crate) fn reserve(&mut self, events: usize) {
         self.events.reserve(events);
     }
 
-    pub fn events_len(&self) -> usize {
+    pub(crate) fn events_len(&self) -> usize {
         self.events.len()
     }
 
     /// Returns the events so far.
-    pub fn events(&self) -> &Events {
+    pub(crate) fn events(&self) -> &Events {
         &self.events
     }
 
     /// Returns the unvalidated events and the names of unknown fields.
-    pub fn into_events(self) -> (Events, Vec<String>) {
+    pub(crate) fn into_events(self) -> (Events, Vec<String>) {
         (self.events, self.unknown.into_iter().collect())
     }
 
     /// Whether the events so far have both index and time.
-    pub fn is_stamped(&self) -> bool {
+    pub(crate) fn is_stamped(&self) -> bool {
         self.indexed != Some(false) && self.timed != Some(false)
     }
 
     /// Repairs, validates and returns a foreign history.
-    pub fn finish(self) -> Result<History, ReadError> {
+    pub(crate) fn finish(self) -> Result<History, ReadError> {
         let present = PresentFields {
             indexes: self.indexed == Some(true),
             processes: self.anonymous != Some(true),

@@ -34,7 +34,7 @@ pub(crate) use header::{has_header, read_header, write_header};
 pub(super) use lines::Lines;
 
 /// The format version that is written, and the newest that can be read.
-pub const VERSION: u64 = 1;
+pub(crate) const VERSION: u64 = 1;
 
 /// Writes a history in our format, so that reading it gives the same events.
 ///

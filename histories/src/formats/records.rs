@@ -52,7 +52,6 @@ use table::{Row, Table};
 /// A format whose fields are mapped, or that lists the steps of transactions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Layout {
     /// One JSON object for each operation or event: in a sequence, or in arrays.
     JsonRecords,

@@ -44,7 +44,7 @@ type Place = (u32, u32);
 
 impl<R: Read> Window<R> {
     /// Creates a window over `source`. A leading byte order mark is skipped.
-    pub fn new(source: R) -> Self {
+    pub(crate) fn new(source: R) -> Self {
         Window::with_blocks(source, BLOCK_BYTES)
     }
 
@@ -65,7 +65,7 @@ impl<R: Read> Window<R> {
     }
 
     /// Marks the current location as the start of an operation, and returns it.
-    pub fn begin(&mut self) -> Place {
+    pub(crate) fn begin(&mut self) -> Place {
         self.begin = self.place;
         self.begin
     }
@@ -75,7 +75,7 @@ impl<R: Read> Window<R> {
     /// # Errors
     ///
     /// Fails on a syntax error from `read`, or if the source cannot be read as text.
-    pub fn take<T>(
+    pub(crate) fn take<T>(
         &mut self,
         read: impl Fn(&str) -> Result<(T, usize), SyntaxError>,
     ) -> Result<T, ReadError> {

@@ -39,11 +39,11 @@ impl From<WriteError> for Error {
 #[error("cannot be expressed in {format}: event {index}: {what}")]
 pub struct CannotExpress {
     /// The format.
-    pub format: Format,
+    pub(crate) format: Format,
     /// The index of the first affected event.
-    pub index: u64,
+    pub(crate) index: u64,
     /// A description of the problem.
-    pub what: String,
+    pub(crate) what: String,
 }
 
 /// Writes a history in `format`. Data that the format cannot hold is omitted if no verdict depends

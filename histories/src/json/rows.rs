@@ -25,7 +25,7 @@ impl Default for RowParser {
 
 impl RowParser {
     /// Parses the next value into `target`. The value is inside `depth` others.
-    pub fn next_into(
+    pub(crate) fn next_into(
         &mut self,
         scanner: &mut Scanner<'_>,
         target: &mut Value,

@@ -6,16 +6,16 @@ use std::ops::Range;
 use seeds::Stream;
 use serde_json::{Value, json};
 
-pub const SECOND_MS: u64 = 1_000;
+pub(crate) const SECOND_MS: u64 = 1_000;
 const HOUR_MS: u64 = 3_600 * SECOND_MS;
 /// 2026-05-04T00:00:00Z.
 const EPOCH_MS: u64 = 1_777_852_800_000;
 /// Longer than the pieces of every carrier.
-pub const LONG_BYTES: usize = 17_000;
+pub(crate) const LONG_BYTES: usize = 17_000;
 
 /// `<NAME>` stands for a part of the line, as [`Writer::logged`] fills it in.
 #[rustfmt::skip]
-pub const LOGGERS: &[(&str, &str)] = &[
+pub(crate) const LOGGERS: &[(&str, &str)] = &[
     ("zap", r#"{"level":"info","ts":<EPOCH>.<MS>,"caller":"kv/load.go:9","msg":"op",<FIELDS>}"#),
     ("zap's console", "<DATE>T<CLOCK>.<MS><HHMM>\tINFO\tkv/load.go:9\top\t<JSON>"),
     ("slog", r#"{"time":"<DATE>T<CLOCK>.<MS><OFFSET>","level":"INFO","msg":"op",<FIELDS>}"#),
@@ -56,7 +56,7 @@ pub const LOGGERS: &[(&str, &str)] = &[
 const ZONES: [(i64, &str); 3] = [(0, "UTC"), (2, "CEST"), (-7, "PDT")];
 
 /// `LOGGER_SEEDS=FIRST+COUNT` chooses other cases.
-pub fn seeds(count: u64) -> Range<u64> {
+pub(crate) fn seeds(count: u64) -> Range<u64> {
     let Ok(chosen) = std::env::var("LOGGER_SEEDS") else {
         return 0..count;
     };
@@ -67,20 +67,20 @@ pub fn seeds(count: u64) -> Range<u64> {
     first..first + count
 }
 
-pub fn one_of<T: Copy>(dice: &mut Stream, choices: &[T]) -> T {
+pub(crate) fn one_of<T: Copy>(dice: &mut Stream, choices: &[T]) -> T {
     *dice.pick(choices).expect("there are choices")
 }
 
 /// What a process logs, and when.
 #[derive(Clone)]
-pub struct Line {
+pub(crate) struct Line {
     pub writer: usize,
     pub time_ms: u64,
     pub fields: Vec<(&'static str, Value)>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub enum Carrier {
+pub(crate) enum Carrier {
     Bare,
     Docker,
     Cri,
@@ -91,7 +91,7 @@ pub enum Carrier {
 
 /// How the lines of the writers get into files.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub enum Arrangement {
+pub(crate) enum Arrangement {
     Interleaved,
     /// Each writer flushes a few lines at a time.
     Buffered,
@@ -101,7 +101,7 @@ pub enum Arrangement {
 
 /// One way to write a log.
 #[derive(Debug)]
-pub struct Writer {
+pub(crate) struct Writer {
     pub logger: &'static str,
     format: &'static str,
     pub carrier: Carrier,
@@ -112,7 +112,7 @@ pub struct Writer {
 }
 
 impl Writer {
-    pub fn draw(dice: &mut Stream) -> Writer {
+    pub(crate) fn draw(dice: &mut Stream) -> Writer {
         use {Arrangement::*, Carrier::*};
         let (logger, format) = one_of(dice, LOGGERS);
         // Nothing can tell zones apart that no line names.
@@ -161,7 +161,7 @@ impl Writer {
     }
 
     /// Returns the tick of the logger's clock, unless it gives no time that can be read.
-    pub fn tick_ms(&self) -> Option<u64> {
+    pub(crate) fn tick_ms(&self) -> Option<u64> {
         let ticks = [
             ("<MS>", 1),
             ("<NS>", 1),
@@ -176,7 +176,7 @@ impl Writer {
     }
 
     /// Returns true if the times of these lines tell their order, down to a tick.
-    pub fn has_comparable_times(&self, lines: &[Line]) -> bool {
+    pub(crate) fn has_comparable_times(&self, lines: &[Line]) -> bool {
         let is_one =
             |part: &dyn Fn(&Line) -> u64| lines.iter().all(|line| part(line) == part(&lines[0]));
         let has_offset = self.has("<OFFSET>") || self.has("<HHMM>");
@@ -186,12 +186,12 @@ impl Writer {
     }
 
     /// Returns true if a line shows which process wrote it.
-    pub fn names_writers(&self) -> bool {
+    pub(crate) fn names_writers(&self) -> bool {
         self.has("<PID>") || matches!(self.carrier, Carrier::Journal | Carrier::JournalWithAll)
     }
 
     /// Returns true if anything in the file shows that these lines are out of order.
-    pub fn shows_disorder(&self, lines: &[&Line]) -> bool {
+    pub(crate) fn shows_disorder(&self, lines: &[&Line]) -> bool {
         let is_precise = self.carrier != Carrier::Bare || self.has("<UPTIME");
         let tick_ms = if is_precise { Some(1) } else { self.tick_ms() };
         tick_ms.is_some_and(|tick| {
@@ -200,7 +200,7 @@ impl Writer {
     }
 
     /// Returns the lines of each file.
-    pub fn arrange<'a>(&self, lines: &'a [Line], dice: &mut Stream) -> Vec<Vec<&'a Line>> {
+    pub(crate) fn arrange<'a>(&self, lines: &'a [Line], dice: &mut Stream) -> Vec<Vec<&'a Line>> {
         let mut writers = [0, 1, 2];
         dice.shuffle(&mut writers);
         let joined = |lines: &'a [Line]| {
@@ -218,7 +218,7 @@ impl Writer {
     }
 
     /// Returns the text of a file. Under `go test`, another package prints `neighbour` meanwhile.
-    pub fn write(&self, lines: &[&Line], neighbour: &[Line], dice: &mut Stream) -> String {
+    pub(crate) fn write(&self, lines: &[&Line], neighbour: &[Line], dice: &mut Stream) -> String {
         let (mut text, mut neighbour) = (String::new(), neighbour.iter());
         for line in lines {
             let noise = Line {

@@ -25,14 +25,14 @@ pub enum Step {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Transaction {
     /// The keys, in order of first access.
-    pub keys: Vec<Touched>,
+    pub(crate) keys: Vec<Touched>,
     /// The values read, in step order.
-    pub reads: Vec<Option<String>>,
+    pub(crate) reads: Vec<Option<String>>,
 }
 
 /// A transaction's access to one key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Touched {
+pub(crate) struct Touched {
     /// The key.
     pub key: String,
     /// The value at first access, or `None` if the key was missing.
@@ -51,7 +51,7 @@ impl Step {
 
 impl Transaction {
     /// Executes further steps against `kv`, buffering their writes.
-    pub fn go_on(&mut self, steps: impl IntoIterator<Item = Step>, kv: &Kv) {
+    pub(crate) fn go_on(&mut self, steps: impl IntoIterator<Item = Step>, kv: &Kv) {
         for step in steps {
             let touched = self.touch(step.key(), kv);
             let value = touched.written.as_ref().or(touched.found.as_ref());
@@ -83,7 +83,7 @@ impl Transaction {
     }
 
     /// Returns the approximate size in the log, in bytes.
-    pub fn bytes(&self) -> usize {
+    pub(crate) fn bytes(&self) -> usize {
         let length = |value: &Option<String>| value.as_ref().map_or(0, String::len);
         let of_key = |it: &Touched| it.key.len() + length(&it.found) + length(&it.written);
         let keys = self.keys.iter().map(of_key).sum::<usize>();

@@ -17,7 +17,7 @@ pub struct Actions {
 
 impl Actions {
     /// Whether there is nothing to do.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.early.is_empty()
             && self.writes.is_empty()
             && self.messages.is_empty()

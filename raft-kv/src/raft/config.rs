@@ -30,5 +30,5 @@ pub struct Recovered {
     /// The log, and the term and vote.
     pub log: LogImage,
     /// The latest snapshot.
-    pub snapshot: Option<Arc<Snapshot>>,
+    pub(crate) snapshot: Option<Arc<Snapshot>>,
 }

@@ -14,7 +14,7 @@ pub struct Log {
 
 impl Log {
     /// A log whose entries follow `start`.
-    pub fn new(start: (u64, u64), entries: Vec<Arc<Entry>>) -> Log {
+    pub(crate) fn new(start: (u64, u64), entries: Vec<Arc<Entry>>) -> Log {
         Log { start, entries }
     }
 
@@ -31,7 +31,7 @@ impl Log {
     }
 
     /// The cluster's time as of the last entry, if one is held.
-    pub fn last_time_ms(&self) -> Option<u64> {
+    pub(crate) fn last_time_ms(&self) -> Option<u64> {
         self.entries.last().map(|entry| entry.time_ms)
     }
 
@@ -56,7 +56,7 @@ impl Log {
 
     /// Returns up to `count_max` entries starting at `from`. Stops after the entry that reaches
     /// `bytes_max`, so an oversized entry is still returned.
-    pub fn slice(&self, from: u64, count_max: usize, bytes_max: usize) -> Vec<Arc<Entry>> {
+    pub(crate) fn slice(&self, from: u64, count_max: usize, bytes_max: usize) -> Vec<Arc<Entry>> {
         let place = from.saturating_sub(self.start.0 + 1) as usize;
         let mut bytes = 0_usize;
         let following = self.entries.iter().skip(place).take(count_max);
@@ -71,24 +71,24 @@ impl Log {
     }
 
     /// Every entry from an index on.
-    pub fn tail(&self, from: u64) -> Vec<Arc<Entry>> {
+    pub(crate) fn tail(&self, from: u64) -> Vec<Arc<Entry>> {
         self.slice(from, usize::MAX, usize::MAX)
     }
 
     /// Appends an entry.
-    pub fn push(&mut self, entry: Arc<Entry>) {
+    pub(crate) fn push(&mut self, entry: Arc<Entry>) {
         debug_assert_eq!(entry.index, self.last_index() + 1);
         self.entries.push(entry);
     }
 
     /// Drops the entries from an index on.
-    pub fn truncate(&mut self, from: u64) {
+    pub(crate) fn truncate(&mut self, from: u64) {
         self.entries
             .truncate(from.saturating_sub(self.start.0 + 1) as usize);
     }
 
     /// Drops the entries up to `to`, which becomes the start. Does nothing if `to` is not held.
-    pub fn compact(&mut self, to: u64) {
+    pub(crate) fn compact(&mut self, to: u64) {
         if let Some(term) = self.term_at(to) {
             self.entries.drain(..(to - self.start.0) as usize);
             self.start = (to, term);
@@ -96,7 +96,7 @@ impl Log {
     }
 
     /// The first index of the run of entries with the same term that ends at `index`.
-    pub fn first_of_term(&self, index: u64) -> u64 {
+    pub(crate) fn first_of_term(&self, index: u64) -> u64 {
         let term = self.term_at(index);
         let mut first = index;
         while first > self.start.0 + 1 && self.term_at(first - 1) == term {
@@ -106,7 +106,7 @@ impl Log {
     }
 
     /// The entries, last first.
-    pub fn newest_first(&self) -> impl Iterator<Item = &Arc<Entry>> {
+    pub(crate) fn newest_first(&self) -> impl Iterator<Item = &Arc<Entry>> {
         self.entries.iter().rev()
     }
 }

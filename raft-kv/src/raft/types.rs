@@ -51,9 +51,9 @@ pub struct Entry {
     pub term: u64,
     /// The cluster time at creation, in milliseconds. It continues from the previous entry's time
     /// at the rate of the leader's clock, and never decreases (dissertation, 6.3).
-    pub time_ms: u64,
+    pub(crate) time_ms: u64,
     /// The entry's content.
-    pub payload: Payload,
+    pub(crate) payload: Payload,
 }
 
 /// The content of an entry.
@@ -80,15 +80,15 @@ pub struct HardState {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Snapshot {
     /// The index of the last entry included.
-    pub index: u64,
+    pub(crate) index: u64,
     /// The term of that entry.
-    pub term: u64,
+    pub(crate) term: u64,
     /// The cluster's time as of that entry.
-    pub time_ms: u64,
+    pub(crate) time_ms: u64,
     /// The members as of that entry.
-    pub members: Members,
+    pub(crate) members: Members,
     /// The state.
-    pub data: Vec<u8>,
+    pub(crate) data: Vec<u8>,
 }
 
 /// A message between nodes. Each is self-contained and may safely be lost, duplicated, delayed or
@@ -100,7 +100,7 @@ pub struct Message {
     /// The recipient.
     pub to: Name,
     /// The sender's term.
-    pub term: u64,
+    pub(crate) term: u64,
     /// The message's content.
     pub body: Body,
 }
@@ -179,10 +179,10 @@ pub enum Body {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Mismatch {
     /// The index that was refused.
-    pub refused: u64,
+    pub(crate) refused: u64,
     /// Where the leader should try next: the end of a log that is too short, or the first entry
     /// of the term in conflict (section 5.3 of the paper).
-    pub retry_from: u64,
+    pub(crate) retry_from: u64,
 }
 
 /// A write that must be durable before the messages that depend on it are sent.
@@ -204,9 +204,9 @@ pub struct LogImage {
     /// The term and vote.
     pub hard_state: HardState,
     /// The index and term of the entry before the first.
-    pub start: (u64, u64),
+    pub(crate) start: (u64, u64),
     /// The members when the log was begun, for a node that has no snapshot.
     pub members: Members,
     /// The entries.
-    pub entries: Vec<Arc<Entry>>,
+    pub(crate) entries: Vec<Arc<Entry>>,
 }

@@ -60,7 +60,7 @@ impl Folder {
     ///
     /// # Errors
     /// Fails if the directory cannot be created.
-    pub fn new(path: &Path) -> io::Result<Folder> {
+    pub(crate) fn new(path: &Path) -> io::Result<Folder> {
         fs::create_dir_all(path)?;
         Ok(Folder {
             path: path.to_owned(),

@@ -36,11 +36,11 @@ fn members() -> Members {
 const FORMATS: [LogFormat; 2] = [LogFormat::One, LogFormat::Two];
 
 fn open(folder: &Path) -> Result<(Storage, Recovered), StorageError> {
-    Storage::open(folder, &members(), Bugs::default())
+    Storage::open(LogFormat::default(), folder, &members(), Bugs::default())
 }
 
 fn open_as(format: LogFormat, folder: &Path) -> Result<(Storage, Recovered), StorageError> {
-    Storage::open_as(format, folder, &members(), Bugs::default())
+    Storage::open(format, folder, &members(), Bugs::default())
 }
 
 /// Writes a log with three batches. Returns its directory and the end offset of each record.
@@ -97,7 +97,13 @@ fn expected(batches: usize) -> LogImage {
 fn a_fresh_folder_begins_with_the_members_and_keeps_them() {
     let folder = tempfile::tempdir().unwrap();
     assert_eq!(open(folder.path()).unwrap().1.log, expected(0));
-    let (_, recovered) = Storage::open(folder.path(), &Members::new(), Bugs::default()).unwrap();
+    let (_, recovered) = Storage::open(
+        LogFormat::default(),
+        folder.path(),
+        &Members::new(),
+        Bugs::default(),
+    )
+    .unwrap();
     assert_eq!((recovered.log, recovered.snapshot), (expected(0), None));
 }
 

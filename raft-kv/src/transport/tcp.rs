@@ -37,7 +37,7 @@ const RECONNECT_PAUSE: Duration = Duration::from_millis(75);
 
 /// The TCP transport. It must run on a `tokio` `LocalSet`.
 #[derive(Debug)]
-pub struct Tcp {
+pub(crate) struct Tcp {
     local: SocketAddr,
     peers: HashMap<Name, Peer>,
 }
@@ -50,7 +50,7 @@ struct Peer {
 
 impl Tcp {
     /// Starts the transport and returns it with the receiver for incoming messages.
-    pub fn new(listener: TcpListener, local: SocketAddr) -> (Tcp, mpsc::Receiver<Message>) {
+    pub(crate) fn new(listener: TcpListener, local: SocketAddr) -> (Tcp, mpsc::Receiver<Message>) {
         let (arrived, arrivals) = mpsc::channel(ARRIVED_MESSAGES_MAX);
         (Tcp::into_channel(listener, local, arrived), arrivals)
     }

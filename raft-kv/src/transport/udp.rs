@@ -21,7 +21,7 @@ const ERROR_PAUSE: Duration = Duration::from_millis(5);
 
 /// The UDP transport, with a TCP fallback for large messages. It must run on a `tokio` `LocalSet`.
 #[derive(Debug)]
-pub struct Udp {
+pub(crate) struct Udp {
     socket: Rc<UdpSocket>,
     large: Tcp,
 }
@@ -29,7 +29,7 @@ pub struct Udp {
 impl Udp {
     /// Starts the transport and returns it with the receiver for incoming messages. Large messages
     /// arrive through `listener`.
-    pub fn new(
+    pub(crate) fn new(
         socket: UdpSocket,
         listener: TcpListener,
         local: SocketAddr,

@@ -10,10 +10,10 @@ use raft_kv::kv::{Command, Outcome, Request, RequestNumber};
 use raft_kv::raft::Chance;
 use raft_kv::replica::{Answer, Call, Indexes};
 
-pub const KEYS: u64 = 3;
+pub(crate) const KEYS: u64 = 3;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Fate {
+pub(crate) enum Fate {
     Open,
     Ok,
     /// A compare-and-set found another value, or a transaction was aborted.
@@ -21,7 +21,7 @@ pub enum Fate {
 }
 
 #[derive(Debug, Clone)]
-pub struct Operation {
+pub(crate) struct Operation {
     key: String,
     /// The token it adds; none for a read.
     pub adds: Option<String>,
@@ -38,7 +38,7 @@ pub struct Operation {
 }
 
 #[derive(Debug, Default)]
-pub struct Client {
+pub(crate) struct Client {
     number: u64,
     requests: u64,
     /// The last value read from each key.
@@ -51,7 +51,7 @@ pub struct Client {
 }
 
 impl Client {
-    pub fn new(number: u64) -> Client {
+    pub(crate) fn new(number: u64) -> Client {
         Client {
             number,
             ..Client::default()
@@ -59,7 +59,7 @@ impl Client {
     }
 
     /// Allocates the number for a new request.
-    pub fn next_request(&mut self) -> RequestNumber {
+    pub(crate) fn next_request(&mut self) -> RequestNumber {
         self.requests += 1;
         self.attempts = 0;
         RequestNumber {
@@ -68,7 +68,7 @@ impl Client {
         }
     }
 
-    pub fn next_operation(&mut self, chance: &mut Chance, now: u64) {
+    pub(crate) fn next_operation(&mut self, chance: &mut Chance, now: u64) {
         let key = format!("k{}", chance.below(KEYS));
         let session = Some(self.next_request());
         let token = format!("{}.{};", self.number, self.requests);
@@ -101,14 +101,18 @@ impl Client {
         self.operation = Some(Operation::new(key, adds, call, now));
     }
 
-    pub fn read(&mut self, key: u64, now: u64) {
+    pub(crate) fn read(&mut self, key: u64, now: u64) {
         let key = format!("k{key}");
         self.attempts = 0;
         self.operation = Some(Operation::new(key.clone(), None, Call::Get(key), now));
     }
 
     /// Completes the pending operation, with its answer if there is one.
-    pub fn complete(&mut self, reply: Option<(Answer, Indexes)>, now: u64) -> Option<Operation> {
+    pub(crate) fn complete(
+        &mut self,
+        reply: Option<(Answer, Indexes)>,
+        now: u64,
+    ) -> Option<Operation> {
         self.token = None;
         let mut operation = self.operation.take()?;
         let (answer, indexes) = reply.unzip();
@@ -135,7 +139,7 @@ impl Client {
 }
 
 impl Operation {
-    pub fn new(key: String, adds: Option<String>, call: Call, invoked: u64) -> Operation {
+    pub(crate) fn new(key: String, adds: Option<String>, call: Call, invoked: u64) -> Operation {
         let (completed, fate, saw) = (u64::MAX, Fate::Open, String::new());
         let (reads, indexes) = (Vec::new(), Indexes::default());
         Operation {
@@ -151,13 +155,13 @@ impl Operation {
         }
     }
 
-    pub fn is_acknowledged(&self) -> bool {
+    pub(crate) fn is_acknowledged(&self) -> bool {
         self.fate == Fate::Ok
     }
 }
 
 /// Checks that a correct store could have given these answers.
-pub fn check_history(history: &[Operation]) -> Result<(), String> {
+pub(crate) fn check_history(history: &[Operation]) -> Result<(), String> {
     (0..KEYS).try_for_each(|key| {
         let key = format!("k{key}");
         check_key(

@@ -15,7 +15,13 @@ fn old_disk(members: &Members) -> (Disk, HardState) {
         term: 7,
         vote: Some("s2".into()),
     };
-    let (mut storage, _) = Storage::on(Disk::default(), members, Bugs::default()).unwrap();
+    let (mut storage, _) = Storage::on(
+        LogFormat::default(),
+        Disk::default(),
+        members,
+        Bugs::default(),
+    )
+    .unwrap();
     storage.write(vec![Write::HardState(vote.clone())]).unwrap();
     (storage.into_files(), vote)
 }
@@ -25,7 +31,7 @@ fn old_disk(members: &Members) -> (Disk, HardState) {
 #[test]
 fn a_conversion_that_is_cut_short_anywhere_loses_nothing() {
     let members = members(3, 0);
-    let newer = |disk| Storage::on_as(LogFormat::Two, disk, &members, Bugs::default()).unwrap();
+    let newer = |disk| Storage::on(LogFormat::Two, disk, &members, Bugs::default()).unwrap();
     let mut converted = [0, 0];
     for seed in 0..SEEDS {
         let mut chance = Chance::new(seed);

@@ -38,7 +38,7 @@ impl Content {
 }
 
 #[derive(Debug, Default)]
-pub struct Disk {
+pub(crate) struct Disk {
     files: BTreeMap<Number, Content>,
     names: BTreeMap<String, Number>,
     synced_names: BTreeMap<String, Number>,
@@ -51,7 +51,7 @@ pub struct Disk {
 
 impl Disk {
     /// Simulates a power loss, which keeps a random amount of the unsynced data.
-    pub fn lose_power(&mut self, chance: &mut Chance) {
+    pub(crate) fn lose_power(&mut self, chance: &mut Chance) {
         if chance.below(2) == 0 {
             self.names = self.synced_names.clone();
         }
@@ -73,7 +73,7 @@ impl Disk {
 
     /// Flips a bit between the log's first and last records. Damage in the last record would look
     /// like a torn write, and recovery would drop it even if it was acknowledged.
-    pub fn flip_bit(&mut self, chance: &mut Chance) -> bool {
+    pub(crate) fn flip_bit(&mut self, chance: &mut Chance) -> bool {
         let log = self.names.get("log");
         let Some(content) = log.and_then(|number| self.files.get_mut(number)) else {
             return false;

@@ -6,19 +6,19 @@ use std::sync::Arc;
 use raft_kv::raft::{Entry, Log, Name, Raft, Role};
 
 #[derive(Debug, Default)]
-pub struct Invariants {
+pub(crate) struct Invariants {
     leaders: HashMap<u64, Name>,
     /// The first entry that any node applied at each index.
     chosen: BTreeMap<u64, Arc<Entry>>,
 }
 
 impl Invariants {
-    pub fn leaders(&self) -> u64 {
+    pub(crate) fn leaders(&self) -> u64 {
         self.leaders.len() as u64
     }
 
     /// Checks election safety, and leader completeness for each new leader.
-    pub fn check_role(&mut self, raft: &Raft) -> Result<(), String> {
+    pub(crate) fn check_role(&mut self, raft: &Raft) -> Result<(), String> {
         if raft.role() != Role::Leader {
             return Ok(());
         }
@@ -48,7 +48,7 @@ impl Invariants {
     }
 
     /// State machine safety.
-    pub fn check_applied(&mut self, node: &Name, entry: &Arc<Entry>) -> Result<(), String> {
+    pub(crate) fn check_applied(&mut self, node: &Name, entry: &Arc<Entry>) -> Result<(), String> {
         let known = self
             .chosen
             .entry(entry.index)
@@ -63,7 +63,7 @@ impl Invariants {
 }
 
 /// Log matching: up to the last entry in common, two logs are the same.
-pub fn check_match(one: &Log, other: &Log) -> Result<(), String> {
+pub(crate) fn check_match(one: &Log, other: &Log) -> Result<(), String> {
     let first = one.start().0.max(other.start().0) + 1;
     let last = one.last_index().min(other.last_index());
     let common = (first..=last)

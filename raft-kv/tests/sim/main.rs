@@ -39,7 +39,7 @@ mod tests {
     const SEEDS_PER_BUG_MAX: u64 = 400;
 
     /// Returns the first seed and the number of seeds. `RAFT_SIM_SEEDS=5000+1000` overrides both.
-    pub fn seeds(count: u64) -> (u64, u64) {
+    pub(crate) fn seeds(count: u64) -> (u64, u64) {
         let range = std::env::var("RAFT_SIM_SEEDS").unwrap_or_default();
         let parsed = range.split_once('+');
         let parsed = parsed.and_then(|(first, n)| Some((first.parse().ok()?, n.parse().ok()?)));
@@ -141,7 +141,7 @@ mod tests {
     }
 
     /// Returns the simulation settings that expose a bug.
-    pub fn setting(bug: Bug) -> Setting {
+    pub(crate) fn setting(bug: Bug) -> Setting {
         let leases = [Bug::LeaseTooLong, Bug::LeaseByWallClock];
         Setting {
             bugs: Bugs::from_iter([bug]),
@@ -156,7 +156,7 @@ mod tests {
     }
 
     /// Returns the seed to start from. This saves time for bugs that few seeds expose.
-    pub fn first_seed(bug: Bug) -> u64 {
+    pub(crate) fn first_seed(bug: Bug) -> u64 {
         match bug {
             Bug::VoteLogLengthOnly => 218,
             Bug::FsyncAfterReply => 198,

@@ -6,7 +6,7 @@ use std::collections::HashMap;
 use crate::clients::Operation;
 
 /// Checks that a correct store could have reported these positions.
-pub fn check(history: &[Operation]) -> Result<(), String> {
+pub(crate) fn check(history: &[Operation]) -> Result<(), String> {
     let acknowledged = || history.iter().filter(|done| done.is_acknowledged());
     let mut changes = HashMap::new();
     let mut places = HashMap::new();

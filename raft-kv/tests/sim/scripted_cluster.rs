@@ -12,23 +12,23 @@ use raft_kv::raft::{
 
 use crate::traces::Trace;
 
-pub const ADDRESS: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
+pub(crate) const ADDRESS: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 const HEARTBEAT_MS: u64 = 50;
 const ELECTION_TICKS_MAX: u64 = 500;
 
-pub struct ScriptedCluster {
+pub(crate) struct ScriptedCluster {
     pub nodes: Vec<Raft>,
     pub now_ms: u64,
     /// Whether replies are delivered twice.
     pub duplicates_replies: bool,
 }
 
-pub fn name(node: usize) -> Name {
+pub(crate) fn name(node: usize) -> Name {
     format!("s{}", node + 1).into()
 }
 
 /// Returns a configuration of voters followed by learners.
-pub fn members(voters: usize, learners: usize) -> Members {
+pub(crate) fn members(voters: usize, learners: usize) -> Members {
     let member = |node| {
         let learner = node >= voters;
         let address = ADDRESS;
@@ -39,7 +39,12 @@ pub fn members(voters: usize, learners: usize) -> Members {
 
 impl ScriptedCluster {
     /// Creates the nodes. Those not in `members` start outside the cluster.
-    pub fn new(nodes: usize, members: &Members, reads: Reads, bugs: Bugs) -> ScriptedCluster {
+    pub(crate) fn new(
+        nodes: usize,
+        members: &Members,
+        reads: Reads,
+        bugs: Bugs,
+    ) -> ScriptedCluster {
         let mut chance = Chance::new(8);
         let mut node = |number| {
             let (name, seed) = (name(number), chance.next_u64());
@@ -67,7 +72,7 @@ impl ScriptedCluster {
         }
     }
 
-    pub fn tick(&mut self, node: usize) {
+    pub(crate) fn tick(&mut self, node: usize) {
         let (ms, wall_ms) = (self.now_ms, self.now_ms);
         self.nodes[node].tick(Time { ms, wall_ms });
     }
@@ -85,7 +90,7 @@ impl ScriptedCluster {
     }
 
     /// Returns the first rule that the nodes' traces break.
-    pub fn broken_rule(&mut self) -> Option<Rule> {
+    pub(crate) fn broken_rule(&mut self) -> Option<Rule> {
         let mut trace = Trace::default();
         for (node, raft) in self.nodes.iter_mut().enumerate() {
             trace.collect(node, 0, raft);
@@ -121,7 +126,12 @@ impl ScriptedCluster {
 
     /// Delivers messages between `leader` and `other` in random order until `other` has caught up.
     /// Returns the number of messages, or `None` if it exceeds `messages_max`.
-    pub fn catch_up(&mut self, leader: usize, other: usize, messages_max: usize) -> Option<usize> {
+    pub(crate) fn catch_up(
+        &mut self,
+        leader: usize,
+        other: usize,
+        messages_max: usize,
+    ) -> Option<usize> {
         let (mut chance, mut in_flight, mut delivered) = (Chance::new(8), Vec::new(), 0);
         while delivered <= messages_max {
             let last = |node: usize| self.nodes[node].log().last_index();
@@ -153,7 +163,7 @@ impl ScriptedCluster {
     }
 
     /// Elects `node` with the votes of `voters`, which hear from no other node.
-    pub fn elect(&mut self, node: usize, voters: &[usize]) {
+    pub(crate) fn elect(&mut self, node: usize, voters: &[usize]) {
         assert!(
             self.is_elected(node, voters),
             "{} is not elected",
@@ -162,7 +172,7 @@ impl ScriptedCluster {
     }
 
     /// Returns whether `node` wins an election among `voters`, which hear from no other node.
-    pub fn is_elected(&mut self, node: usize, voters: &[usize]) -> bool {
+    pub(crate) fn is_elected(&mut self, node: usize, voters: &[usize]) -> bool {
         for _ in 0..ELECTION_TICKS_MAX {
             self.now_ms += TICK_MS;
             for &voter in voters {
@@ -179,13 +189,13 @@ impl ScriptedCluster {
     }
 
     /// Delivers one message from the leader to each node in `to`, and their replies.
-    pub fn replicate(&mut self, leader: usize, to: &[usize]) {
+    pub(crate) fn replicate(&mut self, leader: usize, to: &[usize]) {
         self.nodes[leader].flush();
         self.deliver(leader, to);
     }
 
     /// Runs for some heartbeat intervals, in which the leader reaches only the nodes in `to`.
-    pub fn reach(&mut self, leader: usize, to: &[usize], heartbeats: u64) {
+    pub(crate) fn reach(&mut self, leader: usize, to: &[usize], heartbeats: u64) {
         for _ in 0..heartbeats * HEARTBEAT_MS / TICK_MS {
             self.now_ms += TICK_MS;
             for &node in to {
@@ -197,15 +207,15 @@ impl ScriptedCluster {
     }
 
     /// Proposes a membership change and returns whether the leader accepts it.
-    pub fn change(&mut self, leader: usize, change: MemberChange) -> bool {
+    pub(crate) fn change(&mut self, leader: usize, change: MemberChange) -> bool {
         self.nodes[leader].propose_change(change).is_ok()
     }
 
-    pub fn propose(&mut self, leader: usize) {
+    pub(crate) fn propose(&mut self, leader: usize) {
         self.nodes[leader].propose(Payload::Noop).unwrap();
     }
 
-    pub fn propose_text(&mut self, leader: usize, text: &str) {
+    pub(crate) fn propose_text(&mut self, leader: usize, text: &str) {
         let (key, value) = ("k".to_owned(), text.to_owned());
         let command = Command::Put { key, value };
         let request = Request {
@@ -217,7 +227,7 @@ impl ScriptedCluster {
     }
 
     /// Returns whether two nodes have committed different entries at the same index.
-    pub fn differ_below_commit(&self, one: usize, other: usize) -> bool {
+    pub(crate) fn differ_below_commit(&self, one: usize, other: usize) -> bool {
         let (one, other) = (&self.nodes[one], &self.nodes[other]);
         let committed = 1..=one.commit().min(other.commit());
         committed

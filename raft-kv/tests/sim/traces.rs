@@ -33,10 +33,10 @@ const KINDS: &[&[&str]] = &[
 
 /// Lines, each with its node and its time.
 #[derive(Default)]
-pub struct Trace(Vec<(usize, u64, String)>);
+pub(crate) struct Trace(Vec<(usize, u64, String)>);
 
 impl Trace {
-    pub fn collect(&mut self, node: usize, time: u64, raft: &mut Raft) {
+    pub(crate) fn collect(&mut self, node: usize, time: u64, raft: &mut Raft) {
         raft.flush_trace(|lines| {
             self.0
                 .extend(lines.lines().map(|line| (node, time, line.to_owned())))
@@ -74,7 +74,7 @@ impl Trace {
         (checker.take_violations(), summary)
     }
 
-    pub fn first_violation(&self) -> Option<Violation> {
+    pub(crate) fn first_violation(&self) -> Option<Violation> {
         self.check(&[], true)
             .0
             .into_iter()

@@ -15,7 +15,7 @@ const STEPS_MAX: u64 = 4;
 const TRANSACTIONS_PER_KEY: u64 = 30;
 
 impl Client {
-    pub fn next_transaction(&mut self, chance: &mut Chance, now: u64) {
+    pub(crate) fn next_transaction(&mut self, chance: &mut Chance, now: u64) {
         let request = self.next_request();
         let RequestNumber { session, number } = request;
         let steps = (0..=chance.below(STEPS_MAX)).map(|step| {
@@ -32,7 +32,7 @@ impl Client {
 }
 
 /// Checks that a correct store could have given these answers.
-pub fn check(history: &[Operation]) -> Result<(), String> {
+pub(crate) fn check(history: &[Operation]) -> Result<(), String> {
     let numbered = (0..).zip(history);
     let transactions = numbered.filter_map(|(number, done)| transaction(number, done));
     let history = History::from_operations(&transactions.collect::<Vec<_>>());

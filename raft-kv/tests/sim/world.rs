@@ -30,7 +30,7 @@ const CLIENTS: u64 = 5;
 const ATTEMPTS_MAX: u32 = 12;
 
 #[derive(Debug, Default, Clone, Copy)]
-pub struct Stats {
+pub(crate) struct Stats {
     pub acknowledged: u64,
     pub retried: u64,
     pub leaders: u64,
@@ -62,7 +62,7 @@ impl std::ops::AddAssign for Stats {
 
 /// Simulation settings that do not come from the seed.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct Setting {
+pub(crate) struct Setting {
     pub bugs: Bugs,
     /// The read mode. If `None`, the seed chooses it.
     pub reads: Option<Reads>,
@@ -115,7 +115,7 @@ struct Node {
     inbox: Vec<Message>,
 }
 
-pub struct World {
+pub(crate) struct World {
     chance: Chance,
     setting: Setting,
     reads: Reads,
@@ -146,7 +146,7 @@ fn address(number: usize) -> IpAddr {
 }
 
 impl World {
-    pub fn new(seed: u64, setting: Setting) -> World {
+    pub(crate) fn new(seed: u64, setting: Setting) -> World {
         let mut chance = Chance::new(seed);
         let all: Members = (1..=NODES)
             .map(|number| (format!("n{number}").into(), address(number).into()))
@@ -226,7 +226,7 @@ impl World {
     }
 
     /// Returns what the nodes trace until the end, or until a property is violated.
-    pub fn trace(mut self) -> Trace {
+    pub(crate) fn trace(mut self) -> Trace {
         self.setting.traces = true;
         drop(self.play());
         self.trace
@@ -248,7 +248,7 @@ impl World {
     }
 
     /// Runs the simulation. An error describes a violated property.
-    pub fn run(mut self) -> Result<Stats, String> {
+    pub(crate) fn run(mut self) -> Result<Stats, String> {
         self.play()?;
         self.compare()?;
         self.check_recovery()?;
@@ -312,7 +312,7 @@ impl World {
             return Ok(());
         };
         disk.sync_fails = false;
-        let opened = Storage::on_as(node.format, disk, &node.members, bugs);
+        let opened = Storage::on(node.format, disk, &node.members, bugs);
         if self.setting.upgrades {
             node.format = LogFormat::Two;
         }
@@ -331,7 +331,7 @@ impl World {
             bugs,
             seed,
         };
-        let replica = Replica::with_trace(
+        let replica = Replica::new(
             self.setting.traces,
             config,
             recovered,
@@ -400,7 +400,7 @@ impl World {
         replica.tick(time);
         input(replica);
         while let Some(replica) = self.nodes[index].replica.as_mut() {
-            let output = replica.output_with_indexes();
+            let output = replica.output();
             let (output, indexes) = output.map_err(|error| error.to_string())?;
             self.traced(index, |raft| raft.trace_sends(&output.actions.early));
             if output.is_empty() {

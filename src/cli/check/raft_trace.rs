@@ -30,7 +30,7 @@ use crate::units::{ms, precise_seconds};
 
 /// The options of `check` for Raft traces.
 #[derive(Debug, Clone, Default, Args)]
-pub struct RaftTraceArgs {
+pub(crate) struct RaftTraceArgs {
     /// Read the files as the Raft traces of one cluster, and check the rules of the protocol
     #[arg(long, conflicts_with_all = ["model", "model_program", "workload", "checks", "consistency_models", "format", "all", "certificate", "verify"])]
     pub raft_trace: bool,

@@ -35,7 +35,7 @@ pub(super) struct Taken {
 }
 
 impl Taken {
-    pub fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         let is_named = |frame: &&String| !frame.contains("?? (");
         let mut frames = Vec::from_iter(
             self.stack

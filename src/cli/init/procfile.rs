@@ -28,7 +28,7 @@ pub(super) struct Converted {
 
 impl Commands {
     /// Reads lines of the form `NAME: COMMAND`, for a definition in the folder `here`.
-    pub fn read(file: &Path, here: &Path) -> Result<Self> {
+    pub(crate) fn read(file: &Path, here: &Path) -> Result<Self> {
         let text =
             basics::read_text(file).or_usage(format!("failed to read {}", file.display()))?;
         let mut commands = Vec::new();
@@ -61,7 +61,7 @@ impl Commands {
     }
 
     /// Takes commands that are meant to run in `folder`.
-    pub fn of(commands: &[String], folder: &Path, here: &Path) -> Result<Self> {
+    pub(crate) fn of(commands: &[String], folder: &Path, here: &Path) -> Result<Self> {
         let mut nodes: Vec<Vec<String>> = commands
             .iter()
             .map(|command| words(command))
@@ -92,7 +92,7 @@ impl Commands {
     }
 
     /// `client_port` is the first node's, if the user has named it.
-    pub fn convert(mut self, client_port: Option<u16>) -> Converted {
+    pub(crate) fn convert(mut self, client_port: Option<u16>) -> Converted {
         let ports = ports::find(&self.nodes, client_port, &mut self.remarks);
         let mut templates = Templates::new(&ports);
         let column = |at: usize| {

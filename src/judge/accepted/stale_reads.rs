@@ -29,7 +29,7 @@ pub(super) struct Relaxed<'a> {
 }
 
 impl<'a> Relaxed<'a> {
-    pub fn new(history: &'a History, report: &Report, entries: &'a [Accepted]) -> Self {
+    pub(crate) fn new(history: &'a History, report: &Report, entries: &'a [Accepted]) -> Self {
         let scene = Scene::new(history, report);
         let rest = history
             .events
@@ -62,7 +62,7 @@ impl<'a> Relaxed<'a> {
     }
 
     /// Replaces the violated checks of operations. Returns the entries that made a difference.
-    pub fn recheck(&self, report: &mut Report, recheck: &Recheck<'_>) -> Vec<Accepted> {
+    pub(crate) fn recheck(&self, report: &mut Report, recheck: &Recheck<'_>) -> Vec<Accepted> {
         if self.reads.is_empty() {
             return Vec::new();
         }
@@ -100,7 +100,7 @@ impl<'a> Relaxed<'a> {
 
     /// Checks linearizability without the key of the counterexample. Returns `false`, and changes
     /// nothing, if no other key has a violation or is undecided.
-    pub fn drop_violated_key(&mut self, report: &mut Report, recheck: &Recheck<'_>) -> bool {
+    pub(crate) fn drop_violated_key(&mut self, report: &mut Report, recheck: &Recheck<'_>) -> bool {
         let Some(first) = report
             .counterexample
             .as_ref()

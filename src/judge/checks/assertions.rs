@@ -46,7 +46,7 @@ pub(crate) struct Failure<'a> {
 
 impl<'a> Failure<'a> {
     /// Returns the failures among nemesis events, the violations first.
-    pub fn all(nemesis: &[Event], faults: &'a [FaultSpan]) -> Vec<Self> {
+    pub(crate) fn all(nemesis: &[Event], faults: &'a [FaultSpan]) -> Vec<Self> {
         let lives = Lives {
             faults,
             exits: Vec::from_iter(NodeExit::all(nemesis)),
@@ -58,7 +58,7 @@ impl<'a> Failure<'a> {
         failures
     }
 
-    pub fn of(noted: &Noted<FailedAssertion>, lives: &Lives<'a>) -> Self {
+    pub(crate) fn of(noted: &Noted<FailedAssertion>, lives: &Lives<'a>) -> Self {
         let assertion = noted.note.clone().unwrap_or_else(|value| FailedAssertion {
             message: value.to_string(),
             ..FailedAssertion::default()
@@ -88,12 +88,12 @@ impl<'a> Failure<'a> {
     }
 
     /// Returns what the node did next, or `None` if no fault allows it to stop.
-    pub fn sequel(&self) -> Option<Sequel> {
+    pub(crate) fn sequel(&self) -> Option<Sequel> {
         self.under.map(|(_, sequel)| sequel)
     }
 
     /// Says what failed, where and when.
-    pub fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         let FailedAssertion {
             who,
             message,
@@ -111,7 +111,7 @@ impl<'a> Failure<'a> {
         )
     }
 
-    pub fn reason(&self) -> String {
+    pub(crate) fn reason(&self) -> String {
         format!("the assertion {}", self.account())
     }
 

@@ -21,7 +21,7 @@ pub(super) const CHECK: Checker = Checker {
 };
 
 /// Checks that enough operations were acknowledged. Returns `None` if there is no requirement.
-pub fn availability(nemesis: &[Event], operations: &Operations<'_>) -> Option<Check> {
+fn availability(nemesis: &[Event], operations: &Operations<'_>) -> Option<Check> {
     Availability::last(nemesis)?;
     let is_ok = |number: &usize| operations.outcome(*number).0 == Outcome::Ok;
     let ok = (0..operations.len()).filter(is_ok).count();

@@ -37,11 +37,11 @@ pub(crate) struct Failure {
 }
 
 impl Failure {
-    pub fn first(nemesis: &[Event]) -> Option<Self> {
+    fn first(nemesis: &[Event]) -> Option<Self> {
         TestEnded::all(nemesis).find_map(Failure::of)
     }
 
-    pub fn of(noted: Noted<TestEnded>) -> Option<Self> {
+    pub(crate) fn of(noted: Noted<TestEnded>) -> Option<Self> {
         let (
             to_ns,
             TestEnded {

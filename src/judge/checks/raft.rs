@@ -37,7 +37,7 @@ pub(crate) struct Rulings {
 }
 
 impl Rulings {
-    pub fn of_run(nemesis: &[Event], faults: &[FaultSpan]) -> Self {
+    pub(crate) fn of_run(nemesis: &[Event], faults: &[FaultSpan]) -> Self {
         Rulings::new(
             BrokenRule::all(nemesis)
                 .filter_map(|noted| noted.ok())
@@ -46,7 +46,7 @@ impl Rulings {
         )
     }
 
-    pub fn new(mut broken: Vec<BrokenRule>, faults: &[FaultSpan]) -> Self {
+    pub(crate) fn new(mut broken: Vec<BrokenRule>, faults: &[FaultSpan]) -> Self {
         broken.sort_by_key(|broken| (broken.violation.position, broken.violation.rule.is_harm()));
         let mut rulings = Rulings::default();
         // Raft promises nothing once synced data is gone. The clients' checks still judge the outcome.
@@ -77,7 +77,7 @@ impl Rulings {
     }
 
     /// Returns the result of the check. `traces` is empty if a run did not reach its end.
-    pub fn check(&self, traces: &[RaftTrace]) -> Check {
+    pub(crate) fn check(&self, traces: &[RaftTrace]) -> Check {
         let mut defects = traces.iter().flat_map(|trace| &trace.summary.defects);
         let mut limits = traces.iter().flat_map(|trace| &trace.summary.limits);
         let check = if let Some(first) = self.blamed.first() {
@@ -136,7 +136,7 @@ impl Rulings {
     }
 
     /// Tells harm that has happened from a rule that only protects against it.
-    pub fn gravity(&self, violation: &Violation) -> String {
+    pub(crate) fn gravity(&self, violation: &Violation) -> String {
         let rule = violation.rule;
         let tolerated = self.tolerated.iter().map(|(tolerated, _)| tolerated);
         match self

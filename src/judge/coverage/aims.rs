@@ -43,7 +43,7 @@ pub(crate) struct Played {
 }
 
 impl Aims {
-    pub fn of(plan: &Plan, history: &History) -> Self {
+    pub(crate) fn of(plan: &Plan, history: &History) -> Self {
         let definition = plan.system.definition().ok();
         let is_transfer = |action: &Action| match (action, &definition) {
             (Action::Command(command), Some(definition)) => {
@@ -110,7 +110,7 @@ impl Aims {
     }
 
     /// Says how the scenes fared, if there were any.
-    pub fn describe(&self) -> Option<String> {
+    pub(crate) fn describe(&self) -> Option<String> {
         let missed = self
             .scenes
             .iter()

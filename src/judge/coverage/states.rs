@@ -111,7 +111,7 @@ impl<'a> Blow<'a> {
 }
 
 impl Facts {
-    pub fn of(history: &History, election_ms: u64, transfers: BTreeSet<u64>) -> Self {
+    pub(crate) fn of(history: &History, election_ms: u64, transfers: BTreeSet<u64>) -> Self {
         let nemesis = Vec::from_iter(history.events.nemesis());
         let run = history.header.run.as_ref();
         Facts {
@@ -126,7 +126,7 @@ impl Facts {
     }
 
     /// Returns the states that were reached in this time, by the faults that began in it.
-    pub fn states(&self, time_ns: Range<u64>) -> Vec<State> {
+    pub(crate) fn states(&self, time_ns: Range<u64>) -> Vec<State> {
         let blows = self.faults.iter().filter_map(Blow::of);
         let mut led = Vec::from_iter(self.roles.leaders.iter().filter(|it| it.node.is_some()));
         led.retain(|it| it.at_ns < time_ns.end);
@@ -206,8 +206,6 @@ impl Part<'_> {
             State::SoleHolderRestarted => {
                 any(&|blow| self.restarted_sole_holder(blow) == Some(true))
             }
-            // The tests ask for a history of each new state.
-            _ => false,
         }
     }
 

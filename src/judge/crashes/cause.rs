@@ -30,7 +30,7 @@ pub(crate) enum Cause {
 
 impl Cause {
     /// Returns the fault that explains best a failure that names these errors, among those that hit its process.
-    pub fn among<'a>(
+    pub(crate) fn among<'a>(
         hits: impl Iterator<Item = &'a FaultSpan>,
         node: &str,
         named: &BTreeSet<FaultError>,
@@ -39,7 +39,7 @@ impl Cause {
         causes.max_by_key(|(cause, _)| *cause)
     }
 
-    pub fn of(fault: &FaultSpan, node: &str, named: &BTreeSet<FaultError>) -> Option<Self> {
+    pub(crate) fn of(fault: &FaultSpan, node: &str, named: &BTreeSet<FaultError>) -> Option<Self> {
         if has_crashed(fault, node) {
             return Some(Cause::Ordered);
         }

@@ -19,8 +19,7 @@ pub(crate) const UNKNOWN: &str = "unknown";
 
 /// A diagnosis under one name. A fault in that name was in the story, and was not tested.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
-pub struct Cause {
+pub(crate) struct Cause {
     /// A stable name, such as `two-leaders`. It is `unknown` if none fits.
     pub name: &'static str,
     /// The symptom in a few words.
@@ -41,7 +40,7 @@ impl std::fmt::Display for Cause {
 }
 
 /// Returns one cause for an invalid run. Other verdicts have none, and neither have foreign histories.
-pub fn diagnose(history: &History, report: &Report) -> Vec<Cause> {
+pub(crate) fn diagnose(history: &History, report: &Report) -> Vec<Cause> {
     Vec::from_iter(scene_of(history, report).as_ref().and_then(Cause::of))
 }
 

@@ -35,7 +35,7 @@ pub(super) struct Miss<'a> {
 }
 
 impl<'a> Miss<'a> {
-    pub fn new(scene: &'a Scene<'a>, missed: &'a Operation, culprit: &'a Operation) -> Self {
+    pub(crate) fn new(scene: &'a Scene<'a>, missed: &'a Operation, culprit: &'a Operation) -> Self {
         let all = scene.history.operations();
         let number = |operation: &Operation| {
             (0..all.len())
@@ -75,7 +75,7 @@ impl<'a> Miss<'a> {
     }
 
     /// Returns what became of the write.
-    pub fn finding(&self) -> Finding {
+    pub(crate) fn finding(&self) -> Finding {
         let found = self.by_answers();
         // Values that repeat leave its fate open, but the replicas' final states may settle it.
         match found.symptom.kind.is_vague() {
@@ -186,7 +186,7 @@ impl<'a> Miss<'a> {
 
     /// Like `finding`, for two answers whose log positions contradict each other. A system may also
     /// report wrong positions for data that is right.
-    pub fn of_positions(&self) -> Finding {
+    pub(crate) fn of_positions(&self) -> Finding {
         let [earlier, later] =
             [self.missed, self.culprit].map(|operation| self.position(operation));
         let is_older = later.as_of.or(later.change) < earlier.as_of.max(earlier.change)

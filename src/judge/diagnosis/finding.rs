@@ -80,7 +80,7 @@ impl Finding {
     }
 
     /// Says in one line what showed it.
-    pub fn describe(&self) -> &str {
+    pub(crate) fn describe(&self) -> &str {
         self.evidence.last().map_or("", |line| &line.text)
     }
 

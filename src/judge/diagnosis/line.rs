@@ -39,12 +39,12 @@ impl Line {
         }
     }
 
-    pub fn is_of_operation(&self) -> bool {
+    pub(crate) fn is_of_operation(&self) -> bool {
         matches!(self.events.first(), Some(Citation::Invocation(_)))
     }
 
     /// Returns its time, to the millisecond.
-    pub fn time(&self) -> String {
+    pub(crate) fn time(&self) -> String {
         precise_seconds(self.at_ns)
     }
 }

@@ -42,7 +42,7 @@ pub(crate) struct Scene<'a> {
 }
 
 impl<'a> Scene<'a> {
-    pub fn new(history: &'a History, report: &'a Report) -> Self {
+    pub(crate) fn new(history: &'a History, report: &'a Report) -> Self {
         let faults = history.faults().into_iter().filter_map(as_felt).collect();
         let nemesis: Vec<Event> = history.events.nemesis().collect();
         let mut scene = Scene {
@@ -75,20 +75,20 @@ impl<'a> Scene<'a> {
     }
 
     /// Returns when the violation showed, or the end of the history.
-    pub fn time_ns(&self) -> u64 {
+    pub(crate) fn time_ns(&self) -> u64 {
         self.findings
             .first()
             .map_or(self.end_ns(), |finding| finding.at_ns)
     }
 
     /// Returns the time from just before the violation began until it showed.
-    pub fn span_ns(&self) -> [u64; 2] {
+    pub(crate) fn span_ns(&self) -> [u64; 2] {
         let began_ns = self.findings.first().map_or(0, |finding| finding.focus_ns);
         [began_ns.saturating_sub(PRELUDE_NS), self.time_ns()]
     }
 
     /// Returns the faults that touched the nodes of the violation while it came about.
-    pub fn faults_of_story(&self) -> Vec<&FaultSpan> {
+    pub(crate) fn faults_of_story(&self) -> Vec<&FaultSpan> {
         self.findings
             .first()
             .map_or_else(Vec::new, |finding| story::faults(self, finding))
@@ -216,7 +216,7 @@ impl<'a> Scene<'a> {
     }
 
     /// Like `role`, and tells a leader that had a successor from one that had none.
-    pub fn responder(&self, operation: &Operation) -> Option<Responder> {
+    pub(crate) fn responder(&self, operation: &Operation) -> Option<Responder> {
         let own = self.role(operation)?;
         let succeeds = |node: &String, term: Option<u64>, at_ns: u64| {
             *node != own.node

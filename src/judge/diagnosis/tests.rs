@@ -13,7 +13,7 @@ use crate::plan::criteria::Criteria;
 
 /// Builds a run from steps such as `n1 leads 2; n1 write 1; n1 kill; n2 read 1`. A step that is none
 /// of these short forms is one of a [`Story`]. Each takes a second.
-pub fn history(workload: &str, steps: &str) -> History {
+pub(crate) fn history(workload: &str, steps: &str) -> History {
     let mut told = String::new();
     for (id, step) in steps.split("; ").enumerate() {
         let mut words = step.splitn(3, ' ');
@@ -53,7 +53,7 @@ pub fn history(workload: &str, steps: &str) -> History {
     Story::run("raft-kv", workload, "", &[]).tell(&told)
 }
 
-pub fn report(history: &History) -> Report {
+pub(crate) fn report(history: &History) -> Report {
     let criteria = match &*history.header.run.as_ref().unwrap().workload {
         "register" => Criteria::of_model(ModelOptions::new(ModelKind::CasRegister)),
         "kv" => Criteria::of_model(ModelOptions::new(ModelKind::Kv)),

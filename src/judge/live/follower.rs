@@ -89,7 +89,7 @@ pub(super) struct Follower {
 }
 
 impl Follower {
-    pub fn new(
+    pub(crate) fn new(
         plan: &Plan,
         folder: &RunFolder,
         session: Option<Result<Arc<Session>>>,
@@ -126,7 +126,7 @@ impl Follower {
         }
     }
 
-    pub fn follow(mut self) {
+    pub(crate) fn follow(mut self) {
         if let Err(why) = self.follow_to_the_end() {
             tracing::debug!(%why, "the live check ended early");
             self.findings.lock().ended = Some(why.to_string());

@@ -33,7 +33,7 @@ pub(super) struct SelfReports {
 }
 
 impl SelfReports {
-    pub fn push(&mut self, event: &Event) {
+    pub(crate) fn push(&mut self, event: &Event) {
         if self.violation.is_some() {
             return;
         }

@@ -22,7 +22,7 @@ pub(super) struct Outages {
 }
 
 impl Outages {
-    pub fn new(run: RunInfo) -> Self {
+    pub(crate) fn new(run: RunInfo) -> Self {
         Outages {
             notes: History {
                 header: Header { run: Some(run) },
@@ -34,7 +34,7 @@ impl Outages {
         }
     }
 
-    pub fn push(&mut self, event: &Event) {
+    pub(crate) fn push(&mut self, event: &Event) {
         if event.process != Process::Nemesis || self.violation.is_some() {
             return;
         }
@@ -47,7 +47,7 @@ impl Outages {
         self.notes.events.push(event.clone());
     }
 
-    pub fn catch_up(&mut self) {
+    pub(crate) fn catch_up(&mut self) {
         if std::mem::take(&mut self.is_due) {
             let violated = violation_in_notes(&Record::new(&self.notes, &Criteria::default()));
             self.violation = violated.and_then(|check| Some((check.name, check.reason?)));
@@ -55,7 +55,7 @@ impl Outages {
     }
 
     /// Returns the approximate memory use in bytes.
-    pub fn bytes(&self) -> usize {
+    pub(crate) fn bytes(&self) -> usize {
         self.notes.events.heap_bytes()
     }
 }

@@ -21,7 +21,7 @@ pub(super) struct Transactions {
 
 impl Transactions {
     /// Returns `None` if the criteria have no transaction check.
-    pub fn of(criteria: Criteria) -> Option<Self> {
+    pub(crate) fn of(criteria: Criteria) -> Option<Self> {
         let analysis = criteria
             .analyses
             .iter()
@@ -36,12 +36,12 @@ impl Transactions {
     }
 
     /// Appends the next event.
-    pub fn push(&mut self, event: Event) {
+    pub(crate) fn push(&mut self, event: Event) {
         self.history.events.push(event);
     }
 
     /// Checks all events received so far.
-    pub fn catch_up(&mut self) {
+    pub(crate) fn catch_up(&mut self) {
         let events = self.history.events.len();
         if self.violation.is_some() || self.judged == events {
             return;
@@ -60,7 +60,7 @@ impl Transactions {
     }
 
     /// The last event that was judged.
-    pub fn checked_through(&self) -> Option<Point> {
+    pub(crate) fn checked_through(&self) -> Option<Point> {
         let last = self.judged.checked_sub(1)?;
         Some(Point {
             index: self.history.events.index(last),
@@ -69,17 +69,17 @@ impl Transactions {
     }
 
     /// Returns a description of the violation, if any.
-    pub fn violation(&self) -> Option<&str> {
+    pub(crate) fn violation(&self) -> Option<&str> {
         self.violation.as_deref()
     }
 
     /// The name of the check.
-    pub fn name(&self) -> &'static str {
+    pub(crate) fn name(&self) -> &'static str {
         self.analysis.as_str()
     }
 
     /// Returns the approximate memory use in bytes.
-    pub fn bytes(&self) -> usize {
+    pub(crate) fn bytes(&self) -> usize {
         self.history.events.heap_bytes()
     }
 }

@@ -69,7 +69,6 @@ fn phrase(change: &FileChange, earlier: &str, named: Option<&str>) -> String {
         FileChange::Name(NameChange::Rename { from, to }) => {
             format!("the {earlier}rename of `{from}` to `{to}`")
         }
-        _ => format!("another {earlier}change"),
     }
 }
 

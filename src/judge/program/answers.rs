@@ -45,7 +45,7 @@ pub(super) struct Call {
 
 impl Call {
     /// Returns the program's number for it, if that tells all that its steps need.
-    pub fn id(&self) -> Option<u64> {
+    pub(crate) fn id(&self) -> Option<u64> {
         self.about.id.filter(|_| !self.about.needs_process)
     }
 }
@@ -69,21 +69,21 @@ pub(super) struct Answers {
 }
 
 impl Answers {
-    pub fn state(&self, state: StateId) -> &str {
+    fn state(&self, state: StateId) -> &str {
         &self.states[state]
     }
 
-    pub fn call(&self, call: CallId) -> &Call {
+    pub(crate) fn call(&self, call: CallId) -> &Call {
         &self.calls[call]
     }
 
     /// Returns the calls in the order of their IDs.
-    pub fn calls(&self) -> impl Iterator<Item = &Call> {
+    pub(crate) fn calls(&self) -> impl Iterator<Item = &Call> {
         self.calls.values()
     }
 
     /// Adds an operation. Returns the question about it, unless an equal one was added before.
-    pub fn add(&mut self, operation: &Operation) -> Option<Question> {
+    pub(crate) fn add(&mut self, operation: &Operation) -> Option<Question> {
         let (fields, id) = (
             protocol::fields(operation, false, self.origin.as_deref()),
             self.calls.len(),
@@ -99,7 +99,7 @@ impl Answers {
     }
 
     /// Returns the call of an operation, if the program has described it.
-    pub fn call_of(&mut self, operation: &Operation) -> Option<CallId> {
+    pub(crate) fn call_of(&mut self, operation: &Operation) -> Option<CallId> {
         let (id, _, call) =
             self.calls
                 .get_full_mut(&protocol::fields(operation, false, self.origin.as_deref()))?;
@@ -120,14 +120,14 @@ impl Answers {
     }
 
     /// Returns the questions that were answered about a call.
-    pub fn asked_about(&self, id: CallId) -> impl Iterator<Item = Question> {
+    pub(crate) fn asked_about(&self, id: CallId) -> impl Iterator<Item = Question> {
         let call = self.call(id);
         let steps = call.steps.keys().map(move |&it| Question::Step(it, id));
         steps.chain(call.is_described.then_some(Question::Describe(id)))
     }
 
     /// Appends a question's line.
-    pub fn write(&self, question: Question, out: &mut String) {
+    pub(crate) fn write(&self, question: Question, out: &mut String) {
         let fields = |call| self.calls.get_index(call).map_or("", |(it, _)| it);
         match question {
             Question::Init => out.push_str(protocol::INIT),
@@ -142,7 +142,7 @@ impl Answers {
     }
 
     /// Returns the operation that a question names only by its `id`.
-    pub fn operation_behind(&self, question: Question) -> Option<String> {
+    pub(crate) fn operation_behind(&self, question: Question) -> Option<String> {
         let Question::Step(_, call) = question else {
             return None;
         };
@@ -154,7 +154,7 @@ impl Answers {
     ///
     /// # Errors
     /// Fails if it is malformed, or contradicts an earlier one.
-    pub fn take(&mut self, question: Question, line: &[u8]) -> Result<()> {
+    pub(crate) fn take(&mut self, question: Question, line: &[u8]) -> Result<()> {
         match question {
             Question::Init => {
                 let (states, abilities) = protocol::initial(line)?;
@@ -182,7 +182,7 @@ impl Answers {
         Ok(())
     }
 
-    pub fn take_step(&mut self, from: StateId, call: CallId, next: &[&str]) -> Result<()> {
+    pub(crate) fn take_step(&mut self, from: StateId, call: CallId, next: &[&str]) -> Result<()> {
         if let Some(before) = self.call(call).steps.get(&from) {
             return self.compare(before, next);
         }
@@ -223,7 +223,7 @@ impl Answers {
     }
 
     /// Formats states for a sentence.
-    pub fn show(&self, states: &[StateId]) -> String {
+    pub(crate) fn show(&self, states: &[StateId]) -> String {
         let text = |state| match self.shown.get(state).map(String::as_str) {
             Some("") => "empty",
             shown => shown.unwrap_or(self.state(*state)),

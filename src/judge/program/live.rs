@@ -18,19 +18,19 @@ pub(in crate::judge) struct LiveProgram {
 }
 
 impl LiveProgram {
-    pub fn new(session: Arc<Session>) -> Self {
+    pub(crate) fn new(session: Arc<Session>) -> Self {
         let under_way = HashMap::new();
         LiveProgram { session, under_way }
     }
 
     /// Creates the check by the program's model.
-    pub fn check(&self, limits: LiveLimits) -> Live {
+    pub(crate) fn check(&self, limits: LiveLimits) -> Live {
         Live::of(Asked(Arc::clone(&self.session)), limits)
     }
 
     /// Asks about the operations of these events in one batch, before the check gets them. It sees
     /// each first with an unknown outcome.
-    pub fn describe(&mut self, events: impl Iterator<Item = Event>) {
+    pub(crate) fn describe(&mut self, events: impl Iterator<Item = Event>) {
         let operations = events.filter_map(|event| {
             let Process::Client(process) = event.process else {
                 return None;
@@ -55,12 +55,12 @@ impl LiveProgram {
     }
 
     /// Returns whether the program has failed, as opposed to reaching a limit.
-    pub fn has_failed(&self) -> bool {
+    pub(crate) fn has_failed(&self) -> bool {
         self.session.failure().is_some()
     }
 
     /// Requires that the session has not stopped, without which the check's findings mean nothing.
-    pub fn require_answers(&self) -> Result<()> {
+    pub(crate) fn require_answers(&self) -> Result<()> {
         match self.session.stopped() {
             None => Ok(()),
             Some(Stop::Failed(error)) => Err(error.clone()),

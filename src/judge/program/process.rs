@@ -47,7 +47,7 @@ struct Stderr {
 }
 
 impl Process {
-    pub fn start(program: &ModelProgram) -> io::Result<Self> {
+    pub(crate) fn start(program: &ModelProgram) -> io::Result<Self> {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build()?;
@@ -87,18 +87,18 @@ impl Process {
     }
 
     /// Queues lines, which are written while answers are awaited.
-    pub fn send(&mut self, questions: String) {
+    pub(crate) fn send(&mut self, questions: String) {
         self.bytes_sent += questions.len();
         (self.questions, self.written) = (questions, 0);
     }
 
     /// Returns whether the program has written more than was read, or answered what it never got.
-    pub fn is_ahead(&self) -> bool {
+    pub(crate) fn is_ahead(&self) -> bool {
         !self.stdout.buffer().is_empty() || self.written < self.questions.len()
     }
 
     /// Returns the next line if it has arrived with an earlier one, as most lines of a batch have.
-    pub fn buffered_line(&mut self) -> Option<Vec<u8>> {
+    pub(crate) fn buffered_line(&mut self) -> Option<Vec<u8>> {
         let buffered = self.stdout.buffer();
         let end = memchr::memchr(b'\n', buffered)?;
         self.line.extend_from_slice(&buffered[..=end]);
@@ -110,7 +110,7 @@ impl Process {
     ///
     /// # Errors
     /// Fails if the program has ended, or the line is too long.
-    pub fn next_line(&mut self, wait: Duration) -> Result<Option<Vec<u8>>> {
+    pub(crate) fn next_line(&mut self, wait: Duration) -> Result<Option<Vec<u8>>> {
         // The answer to a search grows with its question.
         let bytes_max = LINE_BYTES_MAX.max(2 * self.questions.len());
         self.runtime.block_on(async {
@@ -146,7 +146,7 @@ impl Process {
     }
 
     /// Returns the last lines of standard error.
-    pub fn last_words(&mut self) -> Vec<String> {
+    pub(crate) fn last_words(&mut self) -> Vec<String> {
         let rest = async {
             while self.stderr.is_open {
                 self.stderr.read().await;

@@ -50,7 +50,7 @@ struct Found<'a> {
 
 impl Search {
     /// Returns `None` if the program cannot search these parts.
-    pub fn new(
+    pub(crate) fn new(
         answers: &Answers,
         parts: &[Vec<Interval<CallId>>],
         limits: &Limits,

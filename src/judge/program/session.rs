@@ -39,7 +39,7 @@ pub(in crate::judge) enum Stop {
 }
 
 impl Stop {
-    pub fn to_error(&self) -> Error {
+    pub(crate) fn to_error(&self) -> Error {
         let reached = |limit: &str| {
             Error::failed(format!(
                 "the {limit} limit was reached while asking the model program"
@@ -84,7 +84,7 @@ struct Queue {
 
 impl Session {
     /// Starts the program. The first question will be for its initial state.
-    pub fn start(program: &ModelProgram, limits: &Limits, cancel: &Cancel) -> Result<Self> {
+    pub(crate) fn start(program: &ModelProgram, limits: &Limits, cancel: &Cancel) -> Result<Self> {
         let process = Process::start(program).map_err(|why| {
             Error::usage(format!("the model program `{program}` does not start"))
                 .with_source(why)
@@ -108,19 +108,19 @@ impl Session {
     }
 
     /// Sets the time after which the session stops.
-    pub fn end_within(&self, time: Duration) {
+    pub(crate) fn end_within(&self, time: Duration) {
         if let Some(deadline) = Instant::now().checked_add(time) {
             let _ = self.deadline.set(deadline);
         }
     }
 
     /// Returns why the session has stopped. From then on, its model says nothing true.
-    pub fn stopped(&self) -> Option<&Stop> {
+    pub(crate) fn stopped(&self) -> Option<&Stop> {
         self.stop.get()
     }
 
     /// Returns the error of a program that has failed, as opposed to reaching a limit.
-    pub fn failure(&self) -> Option<Error> {
+    pub(crate) fn failure(&self) -> Option<Error> {
         let stop = self.stopped().filter(|it| matches!(it, Stop::Failed(_)));
         stop.map(Stop::to_error)
     }

@@ -86,12 +86,12 @@ static PATTERNS: LazyLock<Patterns> = LazyLock::new(|| {
 });
 
 impl Severity {
-    pub fn is_rollback(line: &str) -> bool {
+    pub(crate) fn is_rollback(line: &str) -> bool {
         PATTERNS.rollback.is_match(line)
     }
 
     /// Returns `None` for an ordinary line.
-    pub fn of(line: &str) -> Option<Self> {
+    pub(crate) fn of(line: &str) -> Option<Self> {
         if !PATTERNS.candidate.is_match(line) {
             return None;
         }

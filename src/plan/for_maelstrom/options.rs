@@ -10,7 +10,7 @@ use crate::units::time_ms;
 
 /// The options of `maelstrom`.
 #[derive(Debug, Clone, Args)]
-pub struct MaelstromArgs {
+pub(crate) struct MaelstromArgs {
     /// Optional, for compatibility with Maelstrom. `serve` and `demo` run those commands
     #[arg(value_name = "test")]
     pub command: Option<String>,

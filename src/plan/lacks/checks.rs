@@ -153,7 +153,7 @@ impl Used<'_> {
 
 impl OffCheck {
     /// Returns those of a definition with its usual nodes and options.
-    pub fn all_of(definition: &Definition) -> Vec<Self> {
+    pub(crate) fn all_of(definition: &Definition) -> Vec<Self> {
         let (groups, options) = (definition.each_group(), &BTreeMap::new());
         Vec::from_iter(groups.iter().flat_map(|definition| {
             let nodes = definition.nodes;
@@ -167,7 +167,7 @@ impl OffCheck {
     }
 
     /// Returns those of a run. A check that the user has switched off is not among them.
-    pub fn of_plan(plan: &Plan) -> Vec<Self> {
+    pub(crate) fn of_plan(plan: &Plan) -> Vec<Self> {
         let groups = plan
             .system
             .groups()
@@ -193,7 +193,7 @@ impl OffCheck {
     }
 
     /// Says what turns it on.
-    pub fn remedy(&self) -> String {
+    pub(crate) fn remedy(&self) -> String {
         let group = self
             .group
             .iter()

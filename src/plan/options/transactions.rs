@@ -6,7 +6,7 @@ use workloads::KeyChoice;
 
 /// Options for generating transactions.
 #[derive(Debug, Clone, Default, Args)]
-pub struct TransactionArgs {
+pub(crate) struct TransactionArgs {
     /// Steps per list-append or rw-register transaction: N or FROM-TO [default: 1-4]
     #[arg(long, value_name = "STEPS", value_parser = steps)]
     pub txn_steps: Option<(u64, u64)>,
@@ -21,7 +21,7 @@ pub struct TransactionArgs {
 
 /// How transactions choose keys.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum KeyChoiceArg {
+pub(crate) enum KeyChoiceArg {
     /// Some keys are more likely than others.
     Skewed,
     /// All keys are equally likely.

@@ -6,7 +6,7 @@ use cluster::remote::docker::Container;
 
 use super::{Setup, Started, Starter, remote};
 
-pub const STARTER: Starter = Starter {
+pub(crate) const STARTER: Starter = Starter {
     name: "containers",
     is_asked_for: |plan| plan.system.docker.is_some(),
     wants_sandbox: false,
@@ -26,6 +26,6 @@ fn start(setup: &Setup<'_>) -> Result<Started> {
             containers.push(Container::new(image, definition.aliases(node, at)?));
         }
     }
-    let (agents, places) = Remote::contain_each(&containers, &system.nodes)?;
+    let (agents, places) = Remote::contain(&containers, &system.nodes)?;
     remote::start(setup, agents, &places)
 }

@@ -5,7 +5,7 @@ use cluster::remote::Remote;
 
 use super::{Setup, Started, Starter, remote};
 
-pub const STARTER: Starter = Starter {
+pub(crate) const STARTER: Starter = Starter {
     name: "hosts",
     is_asked_for: |plan| !plan.system.hosts.is_empty(),
     wants_sandbox: false,

@@ -27,7 +27,7 @@ use crate::run::stacks;
 use crate::run::system::{System, groups};
 use crate::store::{boot::Boot, recording_in};
 
-pub const STARTER: Starter = Starter {
+pub(crate) const STARTER: Starter = Starter {
     name: "local",
     is_asked_for: |plan| plan.system.is_here(),
     wants_sandbox: true,

@@ -21,7 +21,7 @@ use crate::report::progress::say;
 use crate::run::clients::load::{self, Load};
 use crate::store::RunFolder;
 
-pub const STARTER: Starter = Starter {
+pub(crate) const STARTER: Starter = Starter {
     name: "pipes",
     is_asked_for: |plan| plan.maelstrom.is_some(),
     wants_sandbox: false,

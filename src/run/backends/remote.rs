@@ -17,7 +17,11 @@ use crate::run::system::{System, groups};
 use crate::store::RunFolder;
 
 /// Has the connected agents start their nodes.
-pub fn start(setup: &Setup<'_>, mut remote: Remote, places: &[NodePlace]) -> Result<Started> {
+pub(crate) fn start(
+    setup: &Setup<'_>,
+    mut remote: Remote,
+    places: &[NodePlace],
+) -> Result<Started> {
     let Setup { plan, folder, .. } = *setup;
     let groups = groups::of(plan, folder, |it, setting| {
         System::remote(it, setting, folder, &remote, places)

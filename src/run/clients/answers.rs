@@ -22,7 +22,7 @@ const SHAPES_MAX: usize = 100;
 
 /// How an operation came to its outcome.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Reply {
+pub(crate) enum Reply {
     Prompt,
     /// The last node named a leader, which the client was not to ask.
     Redirect,
@@ -31,7 +31,7 @@ pub enum Reply {
 
 /// What a node has shown in this round.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Standing {
+pub(crate) enum Standing {
     /// It has served, redirected, or refused as a healthy follower does.
     Answers,
     /// It has never served, so it owes no answer.
@@ -43,7 +43,7 @@ pub enum Standing {
 }
 
 #[derive(Debug, Default)]
-pub struct Answers(Mutex<State>);
+pub(crate) struct Answers(Mutex<State>);
 
 #[derive(Debug, Default)]
 struct State {
@@ -83,23 +83,23 @@ struct Round {
 
 impl Answers {
     /// Forgets who has answered. Only operations that begin from now on count.
-    pub fn begin_round(&self) {
+    pub(crate) fn begin_round(&self) {
         let mut state = self.0.lock();
         state.round += 1;
         (state.nodes.values_mut()).for_each(|seen| seen.round = Round::default());
     }
 
-    pub fn round(&self) -> u64 {
+    pub(crate) fn round(&self) -> u64 {
         self.0.lock().round
     }
 
-    pub fn note_fault(&self) {
+    pub(crate) fn note_fault(&self) {
         let mut state = self.0.lock();
         state.is_disturbed |= state.has_served;
     }
 
     /// Asks for one operation at each of these nodes, and withdraws earlier wishes.
-    pub fn want(&self, nodes: Vec<Arc<str>>) {
+    pub(crate) fn want(&self, nodes: Vec<Arc<str>>) {
         self.0.lock().wanted = nodes;
     }
 
@@ -140,12 +140,12 @@ impl Answers {
     }
 
     /// Returns whether some nodes may leave the clients to others.
-    pub fn has_followers(&self) -> bool {
+    pub(crate) fn has_followers(&self) -> bool {
         self.0.lock().has_followers()
     }
 
     /// Judges one of `nodes`. With `asks_any_node`, the clients have met followers as they meet this node.
-    pub fn standing(&self, node: &str, nodes: &[Node], asks_any_node: bool) -> Standing {
+    pub(crate) fn standing(&self, node: &str, nodes: &[Node], asks_any_node: bool) -> Standing {
         let state = self.0.lock();
         let Some(seen) = state.nodes.get(node) else {
             return Standing::Unused;

@@ -25,7 +25,7 @@ pub(super) struct Polls(Notify);
 
 impl Polls {
     /// Never returns.
-    pub async fn run<T>(&self, all: &Clients<'_>) -> T {
+    pub(crate) async fn run<T>(&self, all: &Clients<'_>) -> T {
         let pause = Pace::of(all.plan).stretch(Duration::from_millis(POLL_MS));
         loop {
             let factor = if all.are_rationed() { IDLE_FACTOR } else { 1 };
@@ -35,7 +35,7 @@ impl Polls {
     }
 
     /// Lets a client idle until it should look at the run again.
-    pub async fn next(&self, client: &mut dyn Client) {
+    pub(crate) async fn next(&self, client: &mut dyn Client) {
         let woken = self.0.notified();
         client.idle().await;
         woken.await;
@@ -51,7 +51,7 @@ pub(super) struct Arrivals {
 
 impl Arrivals {
     /// Returns `None` if the rate is unlimited.
-    pub fn new(plan: &Plan, clients: u32, number: u32) -> Option<Self> {
+    pub(crate) fn new(plan: &Plan, clients: u32, number: u32) -> Option<Self> {
         let rate_per_1000_s = plan.workload.rate_per_s * 1_000 + plan.workload.rate_thousandths;
         (rate_per_1000_s > 0).then(|| {
             let mean_ns = 1_000_000_000_000 * u64::from(clients) / rate_per_1000_s;
@@ -66,7 +66,7 @@ impl Arrivals {
     }
 
     /// Drops the arrivals that have passed. They would otherwise come all at once.
-    pub fn skip_overdue(&mut self) {
+    pub(crate) fn skip_overdue(&mut self) {
         let now = Instant::now();
         if self.next < now {
             self.next = now + Duration::from_nanos(self.stream.exponential(self.mean_ns));
@@ -75,7 +75,7 @@ impl Arrivals {
 
     /// Waits for the next arrival, unless it is overdue. Returns `false` if the run reaches a phase
     /// without generated operations first, or a fault rations them.
-    pub async fn wait(&mut self, all: &Clients<'_>, client: &mut dyn Client) -> bool {
+    pub(crate) async fn wait(&mut self, all: &Clients<'_>, client: &mut dyn Client) -> bool {
         while Instant::now() < self.next {
             match all.signal.phase() {
                 _ if all.are_rationed() => return false,

@@ -23,14 +23,14 @@ pub(super) struct BackOff {
 }
 
 impl BackOff {
-    pub fn new(client: u32) -> Self {
+    pub(crate) fn new(client: u32) -> Self {
         let served = (0, Instant::now());
         BackOff { client, served }
     }
 
     /// Takes in the count of successful updates at the end of an operation. In an outage, returns
     /// until when to pause if its outcome is unknown.
-    pub fn observe(&mut self, served: u64, begun: Instant, now: Instant) -> Option<Instant> {
+    pub(crate) fn observe(&mut self, served: u64, begun: Instant, now: Instant) -> Option<Instant> {
         if served != self.served.0 {
             self.served = (served, now);
         }

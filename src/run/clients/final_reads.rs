@@ -11,13 +11,13 @@ use workloads::{Client, Completion, Invocation, KeyRing, Outcome, Workload};
 use super::tally::Errors;
 
 /// The maximum number of attempts for a client's own final read.
-pub const ATTEMPTS_MAX: u32 = 5;
+pub(crate) const ATTEMPTS_MAX: u32 = 5;
 /// The maximum number of attempts for a read pinned to one node.
 const ATTEMPTS_THROUGH_MAX: u32 = 2;
 
 /// One final read.
 #[derive(Debug, Clone)]
-pub struct FinalRead {
+pub(crate) struct FinalRead {
     invocation: Invocation,
     /// The node to read from, or `None` to let the client choose.
     through: Option<Arc<str>>,
@@ -39,7 +39,7 @@ enum Purpose {
 
 /// The answer to a [sample](FinalRead::sample).
 #[derive(Debug, PartialEq, Eq, Hash)]
-pub struct Sample {
+pub(crate) struct Sample {
     pub number: usize,
     /// `None` if the client chose the node.
     pub node: Option<Arc<str>>,
@@ -48,7 +48,7 @@ pub struct Sample {
 
 impl FinalRead {
     /// Creates a read for which the client chooses the node.
-    pub fn anywhere(invocation: Invocation) -> Self {
+    pub(crate) fn anywhere(invocation: Invocation) -> Self {
         FinalRead {
             invocation,
             through: None,
@@ -59,7 +59,7 @@ impl FinalRead {
     }
 
     /// Creates a read of a key that no client has used, unless the workload's reads have effects.
-    pub fn of_absent_key(workload: &dyn Workload, used: &KeyRing) -> Option<Self> {
+    pub(crate) fn of_absent_key(workload: &dyn Workload, used: &KeyRing) -> Option<Self> {
         let unused = KeyRing::new(used.slots() + 1, 1);
         unused.take(used.slots());
         let read = workload.final_reads(&unused).pop()?;
@@ -70,7 +70,11 @@ impl FinalRead {
     }
 
     /// Creates a read that is tried once. Its answer goes to [`Progress::samples`].
-    pub fn sample(number: usize, invocation: &Invocation, through: Option<Arc<str>>) -> Self {
+    pub(crate) fn sample(
+        number: usize,
+        invocation: &Invocation,
+        through: Option<Arc<str>>,
+    ) -> Self {
         FinalRead {
             through,
             purpose: Purpose::Sample(number),
@@ -82,17 +86,17 @@ impl FinalRead {
         matches!(self.purpose, Purpose::Sample(_))
     }
 
-    pub fn is_recorded(&self) -> bool {
+    pub(crate) fn is_recorded(&self) -> bool {
         self.purpose == Purpose::History
     }
 
     /// Returns whether the verdict needs its answer. It is then tried until the run gives up.
-    pub fn is_required(&self) -> bool {
+    pub(crate) fn is_required(&self) -> bool {
         self.through.is_none() && !self.is_sample()
     }
 
     /// Creates a read pinned to `node`.
-    pub fn through(invocation: &Invocation, node: &Arc<str>, stale: bool) -> Self {
+    pub(crate) fn through(invocation: &Invocation, node: &Arc<str>, stale: bool) -> Self {
         FinalRead {
             through: Some(node.clone()),
             stale,
@@ -101,12 +105,12 @@ impl FinalRead {
     }
 
     /// Returns the operation to invoke.
-    pub fn invocation(&self) -> &Invocation {
+    pub(crate) fn invocation(&self) -> &Invocation {
         &self.invocation
     }
 
     /// Pins the client to this read's node, if any. Returns `false` if the client cannot do that.
-    pub fn prepare(&self, client: &mut dyn Client) -> bool {
+    pub(crate) fn prepare(&self, client: &mut dyn Client) -> bool {
         match &self.through {
             Some(node) => client.keep_to(Some(node), self.stale),
             None => true,
@@ -131,7 +135,7 @@ impl FinalRead {
 
 /// The reads that clients still have to make.
 #[derive(Debug, Default)]
-pub struct FinalReads {
+pub(crate) struct FinalReads {
     waiting: Mutex<VecDeque<FinalRead>>,
     /// The number of reads queued or in flight.
     open: AtomicU64,
@@ -142,7 +146,7 @@ pub struct FinalReads {
 
 /// How far the reads have come.
 #[derive(Debug, Default)]
-pub struct Progress {
+pub(crate) struct Progress {
     /// How many reads of used keys were answered, and how many of those keys are finished.
     pub answers: u64,
     pub keys: u64,
@@ -154,7 +158,7 @@ pub struct Progress {
 
 impl FinalReads {
     /// Adds reads, to be made in this order.
-    pub fn add(&self, reads: impl IntoIterator<Item = FinalRead>) {
+    pub(crate) fn add(&self, reads: impl IntoIterator<Item = FinalRead>) {
         let mut waiting = self.waiting.lock();
         self.is_given_up.store(false, Ordering::Relaxed);
         let before = waiting.len();
@@ -164,7 +168,7 @@ impl FinalReads {
     }
 
     /// Returns whether the next read is a sample. Only those come before the last phase.
-    pub fn has_samples(&self) -> bool {
+    pub(crate) fn has_samples(&self) -> bool {
         self.waiting
             .lock()
             .front()
@@ -172,12 +176,12 @@ impl FinalReads {
     }
 
     /// Takes the next read. [`FinalReads::done`] or [`FinalReads::refused`] must follow.
-    pub fn take(&self) -> Option<FinalRead> {
+    pub(crate) fn take(&self) -> Option<FinalRead> {
         self.waiting.lock().pop_front()
     }
 
     /// Completes a read, or queues it again if its outcome calls for that.
-    pub fn done(&self, read: FinalRead, workload: &dyn Workload, completion: &Completion) {
+    pub(crate) fn done(&self, read: FinalRead, workload: &dyn Workload, completion: &Completion) {
         let (is_required, purpose, node) = (read.is_required(), read.purpose, read.through.clone());
         let again = read.again(workload, &completion.outcome);
         let mut progress = self.progress.lock();
@@ -209,17 +213,17 @@ impl FinalReads {
     }
 
     /// Drops a read because the client cannot choose its node.
-    pub fn refused(&self) {
+    pub(crate) fn refused(&self) {
         self.open.fetch_sub(1, Ordering::Relaxed);
     }
 
     /// Returns whether every read has completed or been abandoned.
-    pub fn are_over(&self) -> bool {
+    pub(crate) fn are_over(&self) -> bool {
         self.open.load(Ordering::Relaxed) == 0
     }
 
     /// Abandons the reads that are still queued.
-    pub fn give_up(&self) {
+    pub(crate) fn give_up(&self) {
         let mut waiting = self.waiting.lock();
         self.open.fetch_sub(waiting.len() as u64, Ordering::Relaxed);
         self.is_given_up.store(true, Ordering::Relaxed);
@@ -229,7 +233,7 @@ impl FinalReads {
 
 /// Why a key's state may differ between nodes, in increasing order of likelihood.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Doubt {
+pub(crate) enum Doubt {
     /// The key was updated during a fault.
     Disturbed,
     /// An update of the key has an unknown outcome.
@@ -238,11 +242,11 @@ pub enum Doubt {
 
 /// The keys that are most likely to differ between nodes.
 #[derive(Debug, Default)]
-pub struct Doubts(Mutex<HashMap<Value, Doubt>>);
+pub(crate) struct Doubts(Mutex<HashMap<Value, Doubt>>);
 
 impl Doubts {
     /// Remembers a doubt about a key.
-    pub fn add(&self, key: &Value, doubt: Doubt) {
+    pub(crate) fn add(&self, key: &Value, doubt: Doubt) {
         let mut doubts = self.0.lock();
         match doubts.get_mut(key) {
             Some(known) => *known = doubt.max(*known),
@@ -251,7 +255,7 @@ impl Doubts {
     }
 
     /// Puts reads of doubtful keys first, and keeps the order otherwise.
-    pub fn sort(&self, reads: &mut [Invocation]) {
+    pub(crate) fn sort(&self, reads: &mut [Invocation]) {
         let doubts = self.0.lock();
         let doubt = |read: &Invocation| doubts.get(read.key.as_ref()?).copied();
         reads.sort_by_cached_key(|read| std::cmp::Reverse(doubt(read)));

@@ -12,7 +12,7 @@ use crate::notes::setup::Consistency;
 use crate::plan::format::Plan;
 
 /// A workload with its settings and its clients.
-pub struct Load {
+pub(crate) struct Load {
     pub workload: &'static dyn Workload,
     pub options: Options,
     /// How transactions are generated, if the workload has any.
@@ -32,7 +32,7 @@ pub struct Load {
 }
 
 /// Returns the plan's workload options, with `defaults` for those that it leaves out.
-pub fn options(plan: &Plan, defaults: Options) -> Result<Options> {
+pub(crate) fn options(plan: &Plan, defaults: Options) -> Result<Options> {
     let plan = &plan.workload;
     let or = |typed, default| if typed == 0 { default } else { typed };
     Ok(Options {

@@ -11,7 +11,7 @@ const READ_ONE_IN: u64 = 5;
 
 /// The faults in force that have such a number.
 #[derive(Default)]
-pub struct Rations {
+pub(crate) struct Rations {
     open: Mutex<VecDeque<Ration>>,
     pub(super) changed: Notify,
 }
@@ -31,7 +31,7 @@ pub(super) struct Granted {
 }
 
 impl Rations {
-    pub fn begin(&self, seed: u64, fault: u64, operations: u64, node: Option<Name>) {
+    pub(crate) fn begin(&self, seed: u64, fault: u64, operations: u64, node: Option<Name>) {
         // The streams of the clients' own arrivals count from the other end.
         let stream = Stream::new(seed, Purpose::Arrivals, !(fault as u32));
         self.open.lock().push_front(Ration {
@@ -46,7 +46,7 @@ impl Rations {
     }
 
     /// Operations that no client was free for are dropped with their fault.
-    pub fn end(&self, fault: u64) {
+    pub(crate) fn end(&self, fault: u64) {
         let mut open = self.open.lock();
         open.retain(|ration| ration.fault != fault);
         if open.is_empty() {
@@ -54,7 +54,7 @@ impl Rations {
         }
     }
 
-    pub fn are_in_force(&self) -> bool {
+    pub(crate) fn are_in_force(&self) -> bool {
         !self.open.lock().is_empty()
     }
 

@@ -5,7 +5,7 @@ use faults::schedule::Operations;
 
 /// The two sides of such a partition.
 #[derive(Debug)]
-pub struct Sides {
+pub(crate) struct Sides {
     pub fault: u64,
     pub targets: Vec<Name>,
     pub targets_get: Operations,
@@ -24,7 +24,7 @@ pub(super) struct Choice {
 }
 
 impl Turns {
-    pub fn choose(&self, sides: &Sides, client: u32, is_read: bool) -> Option<Choice> {
+    pub(crate) fn choose(&self, sides: &Sides, client: u32, is_read: bool) -> Option<Choice> {
         // The targets may never answer, so every other client stays away from them.
         let asks_targets =
             client.is_multiple_of(2) && is_read == (sides.targets_get == Operations::Reads);
@@ -35,7 +35,7 @@ impl Turns {
         Some(Choice { node, side })
     }
 
-    pub fn move_on(&mut self, unanswered: &Choice) {
+    pub(crate) fn move_on(&mut self, unanswered: &Choice) {
         self.0[unanswered.side] += 1;
     }
 }

@@ -17,7 +17,7 @@ const NAMES_MAX: usize = 100;
 
 /// Errors of operations. Those that differ only in numbers have one example and one count.
 #[derive(Debug, Default)]
-pub struct Errors(BTreeMap<String, (Arc<str>, u64)>);
+pub(crate) struct Errors(BTreeMap<String, (Arc<str>, u64)>);
 
 impl Errors {
     pub(super) fn add(&mut self, error: Option<Arc<str>>) {
@@ -29,7 +29,7 @@ impl Errors {
     }
 
     /// Lists the most frequent ones. One alone may only be a replica's refusal of all requests.
-    pub fn commonest(&self) -> Option<String> {
+    pub(crate) fn commonest(&self) -> Option<String> {
         let mut errors = Vec::from_iter(self.0.values());
         errors.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
         let errors = errors.iter().take(ERRORS_SHOWN_MAX);
@@ -40,7 +40,7 @@ impl Errors {
 
 /// Counts of operations by outcome.
 #[derive(Debug, Default)]
-pub struct Tally {
+pub(crate) struct Tally {
     /// Reads that were answered.
     pub ok_reads: AtomicU64,
     /// Updates that took effect.
@@ -59,12 +59,12 @@ pub struct Tally {
 
 impl Tally {
     /// Returns whether an update has succeeded.
-    pub fn has_served(&self) -> bool {
+    pub(crate) fn has_served(&self) -> bool {
         self.ok_writes.load(Ordering::Relaxed) > 0
     }
 
     /// Lists the most frequent errors of updates before that.
-    pub fn refusal(&self) -> Option<String> {
+    pub(crate) fn refusal(&self) -> Option<String> {
         self.refusals.lock().commonest()
     }
 
@@ -73,14 +73,14 @@ impl Tally {
     }
 
     /// Counts an update that this node took.
-    pub fn note_taken(&self, node: &Arc<str>) {
+    pub(crate) fn note_taken(&self, node: &Arc<str>) {
         match &mut *self.streak.lock() {
             (last, count) if last == node => *count += 1,
             streak => *streak = (node.clone(), 1),
         }
     }
 
-    pub fn streak(&self) -> (Arc<str>, u64) {
+    pub(crate) fn streak(&self) -> (Arc<str>, u64) {
         self.streak.lock().clone()
     }
 
@@ -97,7 +97,7 @@ impl Tally {
     }
 
     /// Returns those counts, and begins them anew.
-    pub fn take_failed(&self) -> Ordered<u64> {
+    pub(crate) fn take_failed(&self) -> Ordered<u64> {
         let mut taken = Ordered::default();
         for (node, count) in std::mem::take(&mut *self.failed.lock()) {
             taken.push(&node, count);
@@ -106,7 +106,7 @@ impl Tally {
     }
 
     /// Returns the counts of successful reads, successful updates, failures and unknown outcomes.
-    pub fn counts(&self) -> [u64; 4] {
+    pub(crate) fn counts(&self) -> [u64; 4] {
         [&self.ok_reads, &self.ok_writes, &self.fail, &self.info]
             .map(|count| count.load(Ordering::Relaxed))
     }

@@ -19,7 +19,7 @@ use crate::plan::format::Plan;
 use crate::store::RunFolder;
 
 /// The first argument that makes this program run as the controller inside a sandbox.
-pub const SUBCOMMAND: &str = "__conductor";
+pub(crate) const SUBCOMMAND: &str = "__conductor";
 
 /// How much of the controller's standard error is kept.
 const STDERR_BYTES_MAX: u64 = 64 * 1024;
@@ -113,7 +113,7 @@ fn forward_notices(
 
 /// Inside the sandbox: executes the run of this folder and prints notices. The exit code only says
 /// whether the controller itself worked.
-pub fn serve(folder: &Path) -> ExitCode {
+pub(crate) fn serve(folder: &Path) -> ExitCode {
     exit_code(try_serve(folder))
 }
 

@@ -64,7 +64,7 @@ const POLL_MS: u64 = 100;
 
 /// Executes the run on its own thread and passes notices to `watch`. The last notice is `Finished`
 /// or `Failed`.
-pub fn execute(plan: &Plan, folder: &RunFolder, mode: Mode, watch: &mut dyn FnMut(&Notice)) {
+pub(crate) fn execute(plan: &Plan, folder: &RunFolder, mode: Mode, watch: &mut dyn FnMut(&Notice)) {
     let (sender, notices) = mpsc::channel();
     let notifier = Notifier(sender);
     let failed = thread::scope(|scope| {
@@ -374,7 +374,7 @@ impl Steps<'_> {
     /// Runs clients and faults concurrently, then heals, awaits recovery and makes the final reads.
     /// Returns whether the run stopped early. A run on crash images has its order, and the fault that
     /// keeps the other nodes down.
-    pub fn go_through_phases(
+    fn go_through_phases(
         &self,
         mut injector: Injector,
         images: Option<(&Images<'_>, Option<Fault>)>,

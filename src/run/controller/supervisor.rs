@@ -27,7 +27,7 @@ use crate::store::RunFolder;
 use crate::units::ms;
 
 /// The first argument that makes this program run as the supervisor.
-pub const SUBCOMMAND: &str = "__supervisor";
+pub(crate) const SUBCOMMAND: &str = "__supervisor";
 
 /// Carries its settings, which may have secrets that arguments would show.
 const SETTINGS: &str = "WHITEWATER_SUPERVISOR";
@@ -105,7 +105,7 @@ pub(super) fn shortfalls(Record { shortfalls, .. }: &Record) -> String {
 }
 
 /// Inside the sandbox: runs the controller, and returns its exit code.
-pub fn serve(debugger: Option<&Path>) -> ExitCode {
+pub(crate) fn serve(debugger: Option<&Path>) -> ExitCode {
     try_serve(debugger).map_or_else(|error| sandbox::exit_code(Err(error)), ExitCode::from)
 }
 

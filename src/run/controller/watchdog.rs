@@ -26,7 +26,7 @@ pub(super) struct Watchdog {
 
 impl Watchdog {
     /// Creates a watchdog that lets the run use up every limit in its plan.
-    pub fn new(plan: &Plan) -> Self {
+    pub(crate) fn new(plan: &Plan) -> Self {
         let stretch = if plan.scenes().is_empty() {
             1
         } else {
@@ -84,13 +84,13 @@ impl Watchdog {
     }
 
     /// Leaves the limit of a deterministic run to its supervisor, and returns it.
-    pub fn hand_over(&mut self) -> Duration {
+    pub(crate) fn hand_over(&mut self) -> Duration {
         self.silence_max = VIRTUAL_SILENCE_MAX;
         std::mem::replace(&mut self.limit, Duration::MAX)
     }
 
     /// Accounts for one wait for the controller. Returns the reason if the run must be killed.
-    pub fn waited(&mut self, time: Duration, has_heard: bool) -> Option<String> {
+    pub(crate) fn waited(&mut self, time: Duration, has_heard: bool) -> Option<String> {
         // A longer wait means that this process was suspended too, as after Ctrl-Z.
         let time = time.min(HEARTBEAT_INTERVAL);
         self.age += time;

@@ -38,7 +38,7 @@ const BACK_TO_GO_PANIC: &str =
 pub(super) struct PrivateSocket(UnixListener, TempDir);
 
 impl PrivateSocket {
-    pub fn bind() -> Result<Self> {
+    pub(crate) fn bind() -> Result<Self> {
         let bind = || {
             let folder = tempfile::Builder::new()
                 .permissions(Permissions::from_mode(0o700))
@@ -51,11 +51,11 @@ impl PrivateSocket {
         bind().or_failed("failed to make a socket in the temporary directory")
     }
 
-    pub fn path(&self) -> PathBuf {
+    pub(crate) fn path(&self) -> PathBuf {
         self.1.path().join("socket")
     }
 
-    pub fn accept(&self, is_hopeless: impl FnMut() -> bool) -> Option<File> {
+    pub(crate) fn accept(&self, is_hopeless: impl FnMut() -> bool) -> Option<File> {
         await_caller(|| Ok(self.0.accept()?.0), is_hopeless)
     }
 }

@@ -34,7 +34,12 @@ struct Replay {
 
 impl Replayer {
     /// The plan must expect the steps of the original.
-    pub fn new(plan: &Plan, original: &Path, store: &Path, interrupt: &Interrupt) -> Result<Self> {
+    pub(crate) fn new(
+        plan: &Plan,
+        original: &Path,
+        store: &Path,
+        interrupt: &Interrupt,
+    ) -> Result<Self> {
         Ok(Replayer {
             original: RunFolder::open(original)?,
             plan: plan.clone(),
@@ -46,7 +51,7 @@ impl Replayer {
         })
     }
 
-    pub fn nodes(&self) -> Vec<String> {
+    pub(crate) fn nodes(&self) -> Vec<String> {
         self.plan
             .system
             .nodes
@@ -56,7 +61,7 @@ impl Replayer {
     }
 
     /// Returns the folder of the current replay, which then stays.
-    pub fn keep_folder(&self) -> PathBuf {
+    pub(crate) fn keep_folder(&self) -> PathBuf {
         self.keeps_folder.set(true);
         self.folder()
     }

@@ -17,7 +17,7 @@ echo "$1" >>"$0.asked"
 const SECONDS_MAX: f64 = 7.0 * 24.0 * 3_600.0;
 
 /// The requests of a run's tests.
-pub struct Quiet {
+pub(crate) struct Quiet {
     pub program: PathBuf,
     /// The requests, and when the last of those read so far ends.
     asked: Mutex<(BufReader<File>, Option<Instant>)>,
@@ -25,7 +25,7 @@ pub struct Quiet {
 
 impl Quiet {
     /// Puts the program into this folder.
-    pub fn new(folder: &Path) -> Result<Self> {
+    pub(crate) fn new(folder: &Path) -> Result<Self> {
         let program = folder.join("stop-faults");
         let make = || {
             fs::create_dir_all(folder)?;
@@ -40,7 +40,7 @@ impl Quiet {
     }
 
     /// Returns whether a request is in force. Each counts from the first call after it.
-    pub fn is_asked_for(&self) -> bool {
+    pub(crate) fn is_asked_for(&self) -> bool {
         let (requests, until) = &mut *self.asked.lock();
         for line in requests.lines().map_while(Result::ok) {
             let seconds = line.parse().map_or(0.0, |it: f64| it.min(SECONDS_MAX));
@@ -51,7 +51,7 @@ impl Quiet {
     }
 
     /// Returns whether a request has been read.
-    pub fn was_asked_for(&self) -> bool {
+    pub(crate) fn was_asked_for(&self) -> bool {
         self.asked.lock().1.is_some()
     }
 }

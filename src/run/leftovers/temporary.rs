@@ -60,7 +60,7 @@ pub(in crate::run) struct Owner {
 
 impl Owner {
     /// Where a directory cannot be created, the nodes use the shared one, and nothing is removed.
-    pub fn create(system: &SystemPlan, run: &RunFolder) -> Option<Self> {
+    pub(crate) fn create(system: &SystemPlan, run: &RunFolder) -> Option<Self> {
         // The supervisor has made a private one, which ends with the sandbox.
         if exact::is_inside() {
             return None;
@@ -106,7 +106,11 @@ impl Drop for Owner {
 
 impl Directories {
     /// Finds the run's directories, and creates those of one group's nodes inside them.
-    pub fn of_group(group: &SystemPlan, definition: &Definition, run: &RunFolder) -> Result<Self> {
+    pub(crate) fn of_group(
+        group: &SystemPlan,
+        definition: &Definition,
+        run: &RunFolder,
+    ) -> Result<Self> {
         if definition.node.env.contains_key(OPT_OUT) {
             return Ok(Directories::default());
         }
@@ -136,7 +140,7 @@ impl Directories {
     }
 
     /// Leads a node's main program to its directories.
-    pub fn assign(&self, node: &str, main: &mut NodeCommand) {
+    pub(crate) fn assign(&self, node: &str, main: &mut NodeCommand) {
         let mut of_jvm = self.tmpdir.as_ref().map(|parent| parent.join(node));
         for argument in &mut main.args {
             let named = argument
@@ -154,7 +158,7 @@ impl Directories {
 
     /// Returns the variables that lead a program to a node's directory. Those that the definition has
     /// `given` it win.
-    pub fn variables(&self, node: &str, given: &[Variable]) -> Vec<Variable> {
+    pub(crate) fn variables(&self, node: &str, given: &[Variable]) -> Vec<Variable> {
         let Some(directory) = self.tmpdir.as_ref().map(|parent| parent.join(node)) else {
             return Vec::new();
         };
@@ -186,7 +190,6 @@ fn named_for_jvms(system: &SystemPlan) -> BTreeSet<String> {
             arguments.extend_from_slice(match piece {
                 Piece::Text(word) => std::slice::from_ref(word),
                 Piece::Words(words) => words,
-                _ => &[],
             });
         }
         programs::filled(&arguments, system.here())

@@ -13,7 +13,7 @@ const SLOW: Duration = Duration::from_secs(2);
 
 /// What is seen of a node that was started.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Seen {
+pub(crate) enum Seen {
     Ready,
     /// It is not ready, and no fault explains that.
     Starting,
@@ -25,7 +25,7 @@ pub enum Seen {
 }
 
 /// The latest start of each node.
-pub struct Boots {
+pub(crate) struct Boots {
     nodes: BTreeMap<Name, Boot>,
     /// How long the next start should take.
     expected: Duration,
@@ -51,7 +51,7 @@ struct Boot {
 
 impl Boots {
     /// `expected` is what the cluster's first start suggests.
-    pub fn new(expected: Duration, rest: Option<Duration>, limit: Duration) -> Self {
+    pub(crate) fn new(expected: Duration, rest: Option<Duration>, limit: Duration) -> Self {
         Boots {
             nodes: BTreeMap::new(),
             expected,
@@ -63,13 +63,13 @@ impl Boots {
     }
 
     /// Returns whether to ask a node if it is ready. A system that starts quickly is asked once.
-    pub fn is_to_ask(&self, node: &Name, started: Instant, now: Instant) -> bool {
+    pub(crate) fn is_to_ask(&self, node: &Name, started: Instant, now: Instant) -> bool {
         !self.boot(node, started).is_some_and(|boot| boot.is_over)
             && (self.expected >= SLOW || now - started >= SLOW)
     }
 
     /// Takes in what is seen of a node. One that was not asked counts as not ready.
-    pub fn note(&mut self, node: &Name, started: Instant, seen: Seen, now: Instant) {
+    pub(crate) fn note(&mut self, node: &Name, started: Instant, seen: Seen, now: Instant) {
         let was_asked = self.is_to_ask(node, started, now);
         let known = (self.nodes.remove(node)).filter(|boot| boot.started == started);
         let boot = self
@@ -119,7 +119,7 @@ impl Boots {
     }
 
     /// Returns whether no fault should begin now, given when each running node was started.
-    pub fn hold_faults(&self, running: &[(Name, Instant)], now: Instant) -> bool {
+    pub(crate) fn hold_faults(&self, running: &[(Name, Instant)], now: Instant) -> bool {
         let holds = |(node, started): &(Name, Instant)| match self.boot(node, *started) {
             Some(boot) => boot.holds_faults,
             None => self.expected >= SLOW,
@@ -128,7 +128,7 @@ impl Boots {
     }
 
     /// Returns the longest start that was measured.
-    pub fn longest(&self) -> Duration {
+    pub(crate) fn longest(&self) -> Duration {
         self.longest.unwrap_or(self.expected)
     }
 

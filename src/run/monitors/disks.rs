@@ -15,7 +15,7 @@ use crate::plan::format::Plan;
 use crate::store::RunFolder;
 
 /// Looks for the file operations and the firings that a schedule waits for.
-pub struct DiskWatch<'a> {
+pub(crate) struct DiskWatch<'a> {
     target: &'a dyn Target,
     operations: BTreeSet<FileAccess>,
     /// The faults whose firing is awaited.
@@ -25,7 +25,7 @@ pub struct DiskWatch<'a> {
 }
 
 impl<'a> DiskWatch<'a> {
-    pub fn new(schedule: &Schedule, target: &'a dyn Target) -> Self {
+    pub(crate) fn new(schedule: &Schedule, target: &'a dyn Target) -> Self {
         let conditions = schedule.faults.iter().flat_map(Planned::alternatives);
         DiskWatch {
             target,
@@ -36,7 +36,7 @@ impl<'a> DiskWatch<'a> {
     }
 
     /// Asks the disks what happened since the last call. One that cannot answer meets no condition.
-    pub fn poll(&mut self, injector: &Injector, sightings: &mut Sightings) {
+    pub(crate) fn poll(&mut self, injector: &Injector, sightings: &mut Sightings) {
         for (id, ..) in injector.active() {
             let is_open = self.awaited.contains(&id) && !self.fired.contains(&id);
             if is_open && injector.has_fired(id, self.target) {
@@ -54,7 +54,7 @@ impl<'a> DiskWatch<'a> {
     }
 
     /// Takes in a fault's healing, since it may have fired after the last poll.
-    pub fn note_healing(&mut self, fault: &Fault) {
+    pub(crate) fn note_healing(&mut self, fault: &Fault) {
         if self.awaited.contains(&fault.id) && fault.effective == Some(true) {
             self.fired.insert(fault.id);
         }
@@ -62,7 +62,7 @@ impl<'a> DiskWatch<'a> {
 }
 
 /// Returns the file operations of all nodes since the last call, if they have disks of their own.
-pub fn take_census(target: &dyn Target) -> Option<Census> {
+pub(crate) fn take_census(target: &dyn Target) -> Option<Census> {
     let (disks, mut all) = (target.disks().ok()?, Census::new());
     for node in target.nodes() {
         match disks.take_census(&node) {
@@ -78,7 +78,7 @@ pub fn take_census(target: &dyn Target) -> Option<Census> {
 }
 
 /// Returns where the disks have fallen short, if anywhere. The nodes must have stopped.
-pub fn gaps(plan: &Plan, folder: &RunFolder) -> Option<DiskGaps> {
+pub(crate) fn gaps(plan: &Plan, folder: &RunFolder) -> Option<DiskGaps> {
     let mut gaps = DiskGaps::default();
     for node in plan.system.nodes.iter().filter(|_| plan.disk_faults) {
         let log = folder.node_path(node).join(cluster::DISK_GAPS_LOG);
@@ -91,7 +91,7 @@ pub fn gaps(plan: &Plan, folder: &RunFolder) -> Option<DiskGaps> {
 }
 
 /// Adds the calls that the disks have refused to the error of a run, which has no verdict to name them.
-pub fn name_gaps(mut failure: Failure, plan: &Plan, folder: &RunFolder) -> Failure {
+pub(crate) fn name_gaps(mut failure: Failure, plan: &Plan, folder: &RunFolder) -> Failure {
     if let Some(suspicion) = gaps(plan, folder).and_then(DiskGaps::into_suspicion) {
         failure.text = format!("{}\n{suspicion}", failure.text);
     }

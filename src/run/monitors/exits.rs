@@ -22,7 +22,7 @@ use crate::units::ms;
 
 /// Records unexpected node exits once the history exists.
 #[derive(Clone, Default)]
-pub struct Exits {
+pub(crate) struct Exits {
     target: Arc<OnceLock<ExitTarget>>,
     prelude: Arc<OnceLock<Box<dyn Fn() + Send + Sync>>>,
     versions: Versions,
@@ -54,7 +54,12 @@ struct ExitTarget {
 
 impl Exits {
     /// Starts recording and reporting exits.
-    pub fn record_from_now(&self, recorder: Arc<Recorder>, clock: Clock, notifier: Notifier) {
+    pub(crate) fn record_from_now(
+        &self,
+        recorder: Arc<Recorder>,
+        clock: Clock,
+        notifier: Notifier,
+    ) {
         self.versions.record_from_now(recorder.clone());
         let mut early = self.early.lock();
         early.drain(..).for_each(|exit| exit.record(&recorder));
@@ -67,17 +72,21 @@ impl Exits {
     }
 
     /// Lets `prelude` record what a node told before its exit, so that the history keeps their order.
-    pub fn precede_by(&self, prelude: impl Fn() + Send + Sync + 'static) {
+    pub(crate) fn precede_by(&self, prelude: impl Fn() + Send + Sync + 'static) {
         self.prelude.get_or_init(|| Box::new(prelude));
     }
 
     /// The versions that the nodes run.
-    pub fn versions(&self) -> &Versions {
+    pub(crate) fn versions(&self) -> &Versions {
         &self.versions
     }
 
     /// Takes in a node's definition. Returns its restart policy, for its cluster.
-    pub fn supervise(&self, node: &str, definition: &Arc<Definition>) -> Option<RestartPolicy> {
+    pub(crate) fn supervise(
+        &self,
+        node: &str,
+        definition: &Arc<Definition>,
+    ) -> Option<RestartPolicy> {
         self.definitions
             .lock()
             .insert(node.to_owned(), definition.clone());
@@ -85,19 +94,19 @@ impl Exits {
     }
 
     /// Takes in that a node has started. A first start that fails is an error of the set-up.
-    pub fn note_start(&self, node: &str) {
+    pub(crate) fn note_start(&self, node: &str) {
         if self.target.get().is_some() {
             self.starts.note_start(node, Instant::now());
         }
     }
 
     /// Ignores all later exits, since the run itself may cause them.
-    pub fn end(&self) {
+    pub(crate) fn end(&self) {
         self.is_over.store(true, Ordering::SeqCst);
     }
 
     /// Records and reports a node's exit.
-    pub fn report(&self, exit: &NodeExit) {
+    pub(crate) fn report(&self, exit: &NodeExit) {
         if self.is_over.load(Ordering::SeqCst) {
             return;
         }

@@ -35,11 +35,11 @@ const CLAIM_POLLS_MIN: u64 = 5;
 const COMMIT_REPORT_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The role that a node reports, or why it does not answer.
-pub type Answer = Result<Status, Silence>;
+pub(crate) type Answer = Result<Status, Silence>;
 
 /// Polls the nodes' roles, and knows the leader. Without probes it can only infer one.
 #[derive(Debug)]
-pub struct LeaderMonitor {
+pub(crate) struct LeaderMonitor {
     nodes: Arc<[Node]>,
     /// The declared Raft group whose roles these are.
     pub raft_group: Option<String>,
@@ -80,7 +80,7 @@ struct Seen {
 
 /// A leader, with its term where the system has terms.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Leader {
+pub(crate) struct Leader {
     /// The node.
     pub node: Arc<str>,
     /// Its term.
@@ -97,7 +97,11 @@ impl std::fmt::Display for Leader {
 }
 
 impl LeaderMonitor {
-    pub fn new(nodes: Arc<[Node]>, raft_group: Option<String>, probes: Vec<RoleProbe>) -> Self {
+    pub(crate) fn new(
+        nodes: Arc<[Node]>,
+        raft_group: Option<String>,
+        probes: Vec<RoleProbe>,
+    ) -> Self {
         let seen = Mutex::default();
         LeaderMonitor {
             nodes,
@@ -108,7 +112,7 @@ impl LeaderMonitor {
     }
 
     /// Starts from this leader, which counts as no change.
-    pub fn begin(&self, leader: Option<Leader>) {
+    pub(crate) fn begin(&self, leader: Option<Leader>) {
         *self.seen.lock() = Seen {
             newest: leader.clone(),
             leader,
@@ -118,28 +122,28 @@ impl LeaderMonitor {
     }
 
     /// Returns the current leader, if one is known.
-    pub fn leader(&self) -> Option<Leader> {
+    pub(crate) fn leader(&self) -> Option<Leader> {
         self.seen.lock().leader.clone()
     }
 
     /// Returns the number of leader changes since the beginning.
-    pub fn changes(&self) -> u64 {
+    pub(crate) fn changes(&self) -> u64 {
         self.seen.lock().changes
     }
 
     /// Returns how many nodes claimed to lead in the last poll. There are several if a deposed
     /// leader has not noticed yet, or if two were elected.
-    pub fn leading(&self) -> u64 {
+    pub(crate) fn leading(&self) -> u64 {
         self.seen.lock().leading
     }
 
     /// Returns a count that grows while a node leads that is not known to be deposed.
-    pub fn led_polls(&self) -> u64 {
+    pub(crate) fn led_polls(&self) -> u64 {
         self.seen.lock().led_polls
     }
 
     /// Whether a node said in the last poll that it does not lead.
-    pub fn denies_leading(&self, node: &str) -> bool {
+    pub(crate) fn denies_leading(&self, node: &str) -> bool {
         let denies = |at: usize| self.seen.lock().denials.get(at) == Some(&true);
         self.index_of(node).is_some_and(denies)
     }
@@ -149,12 +153,12 @@ impl LeaderMonitor {
     }
 
     /// Whether every node answered when last asked, and all agreed on one leader.
-    pub fn all_follow(&self) -> bool {
+    pub(crate) fn all_follow(&self) -> bool {
         self.seen.lock().all_follow
     }
 
     /// Takes in that a node logged its election. Calls `on_change` if that is news.
-    pub fn has_won(&self, node: &str, term: u64, on_change: &dyn Fn(&Leader)) {
+    pub(crate) fn has_won(&self, node: &str, term: u64, on_change: &dyn Fn(&Leader)) {
         let mut seen = self.seen.lock();
         if let Some(leader) = seen.apply_win(&self.nodes, node, term, Instant::now()) {
             on_change(leader);
@@ -279,7 +283,7 @@ impl Seen {
 }
 
 /// A change found by polling the nodes.
-pub enum Change<'a> {
+pub(crate) enum Change<'a> {
     /// The leader changed or was lost.
     Leader(Option<&'a Leader>),
     /// A node's answer changed, or it stopped answering. With the answer's text.
@@ -317,7 +321,7 @@ impl Reported {
 
 impl LeaderMonitor {
     /// Polls every node on the calling thread until the run is over. Calls `on_change` for each change.
-    pub fn watch(
+    pub(crate) fn watch(
         &self,
         signal: &Signal,
         election_ms: Option<u64>,
@@ -375,7 +379,7 @@ impl LeaderMonitor {
     ///
     /// # Errors
     /// Fails with each node's answer if there is no such leader within the limit.
-    pub fn await_leader(&self, limit_ms: u64) -> Result<Leader> {
+    pub(crate) fn await_leader(&self, limit_ms: u64) -> Result<Leader> {
         let runtime = runtime()?;
         let begun = Instant::now();
         let deadline = begun + Duration::from_millis(limit_ms);

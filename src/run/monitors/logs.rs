@@ -18,10 +18,10 @@ use std::path::Path;
 
 use crate::run::system::System;
 use crate::store::RunFolder;
-pub use assertions::failures_in;
-pub use crashes::is_tolerated;
-pub use excuses::Excuses;
-pub use watcher::LogWatcher;
+pub(crate) use assertions::failures_in;
+pub(crate) use crashes::is_tolerated;
+pub(crate) use excuses::Excuses;
+pub(crate) use watcher::LogWatcher;
 
 /// How many characters of a line are reported.
 const LINE_CHARS_MAX: usize = 300;
@@ -31,7 +31,7 @@ const LAST_BYTES: u64 = 16 * 1024;
 
 /// Returns the tail or last panic of node `at`'s standard error, or else of its standard output.
 /// Returns `None` if both are empty or missing.
-pub fn last_lines(system: &System, folder: &RunFolder, at: usize) -> Option<String> {
+pub(crate) fn last_lines(system: &System, folder: &RunFolder, at: usize) -> Option<String> {
     let node = folder.node_path(&system.place(at).name);
     let mut logs = ["stderr.log", "stdout.log"].into_iter();
     logs.find_map(|name| {

@@ -29,7 +29,7 @@ struct Watched<'a> {
 }
 
 /// Watches the clients until the faults are over. The nodes' data is on the disk of `folder`.
-pub fn watch(
+pub(crate) fn watch(
     clients: &Clients<'_>,
     raft_groups: &[&LeaderMonitor],
     signal: &Signal,

@@ -19,7 +19,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Why a node does not serve.
 #[derive(Debug)]
-pub struct Unready {
+pub(crate) struct Unready {
     pub why: String,
     /// Whether its last probe ran out of time.
     pub is_late: bool,
@@ -50,7 +50,7 @@ fn problem(system: &System, at: usize, patience_ms: u64) -> Option<String> {
 }
 
 /// Checks that node `at` accepts a connection. A worker has no port, and always passes.
-pub fn listens(system: &System, at: usize, patience_ms: u64) -> io::Result<()> {
+pub(crate) fn listens(system: &System, at: usize, patience_ms: u64) -> io::Result<()> {
     let address = system.ready_address(at);
     let limit = Duration::from_millis(CONNECT_LIMIT_MS.max(patience_ms));
     let connect = || TcpStream::connect_timeout(&address, limit);
@@ -59,7 +59,7 @@ pub fn listens(system: &System, at: usize, patience_ms: u64) -> io::Result<()> {
 
 /// Polls the nodes until each serves or `is_gone`, `limit_ms` passes or `is_over` is true. Returns
 /// each node's error, if any. Call it on a thread whose network reaches the nodes.
-pub fn await_all(
+pub(crate) fn await_all(
     nodes: &[(&System, usize)],
     limit_ms: u64,
     is_gone: &dyn Fn(&str) -> bool,

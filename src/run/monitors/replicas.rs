@@ -32,14 +32,14 @@ const RETRY_MS: u64 = 50;
 /// A longer answer is kept as a hash of it.
 const DIGEST_BYTES_MAX: usize = 100;
 /// How much longer than the settle time nodes that still advance are awaited.
-pub const CATCH_UP_LIMIT_MS: u64 = 60_000;
+pub(crate) const CATCH_UP_LIMIT_MS: u64 = 60_000;
 /// Nodes that are known to have diverged, and are all at one position, have nothing to wait for.
 const DIVERGED_SETTLE_MS: u64 = 300;
 /// If no digest shows the first updates within this time, they cannot show replication either.
 const FIRST_CHANGE_LIMIT_MS: u64 = 1_000;
 
 /// The digest probes of a group's nodes.
-pub struct Probes<'a> {
+pub(crate) struct Probes<'a> {
     pub system: &'a System,
     /// `None` if they are about the whole nodes.
     pub raft_group: Option<&'a str>,
@@ -57,7 +57,7 @@ pub struct Probes<'a> {
 
 /// What one node told in a round of probes.
 #[derive(Debug, Clone)]
-pub struct State {
+pub(crate) struct State {
     node: String,
     digest: DigestResult,
     position: Option<u64>,
@@ -91,7 +91,7 @@ impl State {
 impl<'a> Probes<'a> {
     /// Returns the probes of each Raft group that has a digest or a commit index, and those of a
     /// digest that covers all.
-    pub fn all(
+    pub(crate) fn all(
         system: &'a System,
         raft_groups: &'a [Arc<LeaderMonitor>],
         entrance: &Entrance,
@@ -149,7 +149,7 @@ impl<'a> Probes<'a> {
     }
 
     /// Asks all nodes at once.
-    pub fn ask(&self) -> Result<Vec<State>> {
+    pub(crate) fn ask(&self) -> Result<Vec<State>> {
         let ask_all = || {
             let states = (0..self.names.len()).map(|at| self.ask_node(at));
             Ok(runtime()?.block_on(join_all(states)))
@@ -193,7 +193,7 @@ impl<'a> Probes<'a> {
 
     /// Waits until the first updates have reached every node. Returns the nodes that keep the state
     /// that they had `before` them for `limit_ms`, while others change. Gives up if `is_over`.
-    pub fn await_replication(
+    pub(crate) fn await_replication(
         &self,
         before: Vec<State>,
         limit_ms: u64,
@@ -208,7 +208,7 @@ impl<'a> Probes<'a> {
 
     /// Waits until the nodes agree, or none has changed for `settle_ms`. The first `grace_ms` do
     /// not count. A node that `is_gone` need not answer. Gives up if `is_over`.
-    pub fn settled(
+    pub(crate) fn settled(
         &self,
         settle_ms: u64,
         grace_ms: &dyn Fn() -> u64,
@@ -282,7 +282,7 @@ impl Start {
 
 /// The states of the nodes while no client writes.
 #[derive(Debug)]
-pub struct Digests {
+pub(crate) struct Digests {
     settle_ms: u64,
     /// The nodes that will never answer.
     gone: Vec<String>,
@@ -339,12 +339,12 @@ impl Digests {
     }
 
     /// Returns whether no node is known to differ or to be behind.
-    pub fn are_level(&self) -> bool {
+    pub(crate) fn are_level(&self) -> bool {
         !self.differ() && self.behind().is_empty()
     }
 
     /// Returns whether a node is at an earlier position than another, and they differ for it.
-    pub fn has_laggard(&self) -> bool {
+    pub(crate) fn has_laggard(&self) -> bool {
         let positions = self.states.iter().filter_map(|state| state.position);
         !self.are_level() && positions.clone().min() != positions.max()
     }
@@ -365,14 +365,14 @@ impl Digests {
     }
 
     /// Returns whether any two digests differ.
-    pub fn differ(&self) -> bool {
+    pub(crate) fn differ(&self) -> bool {
         let mut digests = self.states.iter().filter_map(State::digest);
         let first = digests.next();
         digests.any(|digest| Some(digest) != first)
     }
 
     /// Returns whether a node may not have caught up. Its own state is then no evidence.
-    pub fn may_lag(&self) -> bool {
+    pub(crate) fn may_lag(&self) -> bool {
         let positions = self.states.iter().filter_map(|it| it.position);
         let are_apart = positions.clone().min() != positions.max();
         self.states.iter().any(|it| it.digest().is_none())
@@ -380,7 +380,7 @@ impl Digests {
     }
 
     /// Returns what the history says about them.
-    pub fn to_note(&self) -> States {
+    pub(crate) fn to_note(&self) -> States {
         let mut note = States {
             advancing: self.advancing().into_iter().map(String::from).collect(),
             behind: self.behind(),
@@ -411,7 +411,7 @@ impl Digests {
 }
 
 /// Returns one digest of each node for all its Raft groups, if they agree in each.
-pub fn combined(raft_groups: &[Digests]) -> Option<States> {
+pub(crate) fn combined(raft_groups: &[Digests]) -> Option<States> {
     let mut note = States::default();
     for (at, state) in raft_groups.first()?.states.iter().enumerate() {
         let parts = raft_groups.iter().map(|group| group.states[at].digest());

@@ -13,7 +13,7 @@ const FAILED_STARTS_MAX: u64 = 3;
 
 /// The restarts of each node during a run.
 #[derive(Default)]
-pub struct Starts(Mutex<BTreeMap<Name, Attempts>>);
+pub(crate) struct Starts(Mutex<BTreeMap<Name, Attempts>>);
 
 #[derive(Default)]
 struct Attempts {
@@ -24,7 +24,7 @@ struct Attempts {
 }
 
 impl Starts {
-    pub fn note_start(&self, node: &str, now: Instant) {
+    pub(crate) fn note_start(&self, node: &str, now: Instant) {
         let mut nodes = self.0.lock();
         let attempts = nodes.entry(node.into()).or_default();
         // The last process ran until a fault ended it.
@@ -35,7 +35,7 @@ impl Starts {
     }
 
     /// Takes in that a fault is about to end the node. A crash in that shutdown is no failed start.
-    pub fn note_stop(&self, node: &str) {
+    pub(crate) fn note_stop(&self, node: &str) {
         self.0
             .lock()
             .retain(|name, attempts| **name != *node || attempts.started.is_none());
@@ -43,7 +43,7 @@ impl Starts {
 
     /// Takes in an exit that nothing explains. Returns the number of failed starts if the node is
     /// given up.
-    pub fn note_exit(&self, node: &str, now: Instant) -> Option<u64> {
+    pub(crate) fn note_exit(&self, node: &str, now: Instant) -> Option<u64> {
         let mut nodes = self.0.lock();
         let attempts = nodes.get_mut(node)?;
         attempts.failed = match now - attempts.started.take()? <= START_WINDOW {
@@ -55,23 +55,23 @@ impl Starts {
     }
 
     /// Returns the restarted nodes that nothing is known to have ended, with the time of their start.
-    pub fn running(&self) -> Vec<(Name, Instant)> {
+    pub(crate) fn running(&self) -> Vec<(Name, Instant)> {
         let nodes = self.0.lock();
         let started =
             |(node, attempts): (&Name, &Attempts)| Some((node.clone(), attempts.started?));
         nodes.iter().filter_map(started).collect()
     }
 
-    pub fn has_retries(&self) -> bool {
+    pub(crate) fn has_retries(&self) -> bool {
         self.0.lock().values().any(|attempts| attempts.awaits_retry)
     }
 
     /// Returns the nodes whose start is to be tried again.
-    pub fn take_retries(&self) -> Vec<Name> {
+    pub(crate) fn take_retries(&self) -> Vec<Name> {
         self.nodes_with(|attempts| std::mem::take(&mut attempts.awaits_retry))
     }
 
-    pub fn given_up(&self) -> Vec<Name> {
+    pub(crate) fn given_up(&self) -> Vec<Name> {
         self.nodes_with(|attempts| attempts.failed >= FAILED_STARTS_MAX)
     }
 

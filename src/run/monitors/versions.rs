@@ -13,7 +13,7 @@ use crate::notes::versions::Version;
 
 /// The versions that the nodes run. Empty if the plan names none.
 #[derive(Clone, Default)]
-pub struct Versions(Arc<Mutex<State>>);
+pub(crate) struct Versions(Arc<Mutex<State>>);
 
 #[derive(Default)]
 struct State {
@@ -34,7 +34,7 @@ struct NodeVersion {
 
 impl Versions {
     /// Sets every node to the first version. Returns the callback for node starts.
-    pub fn begin(&self, versions: &[VersionSpec]) -> StartCallback {
+    pub(crate) fn begin(&self, versions: &[VersionSpec]) -> StartCallback {
         let mut state = self.0.lock();
         state.names = versions.iter().map(|one| one.name.clone()).collect();
         let nodes = versions.iter().flat_map(|one| one.commands.keys());
@@ -47,7 +47,7 @@ impl Versions {
     }
 
     /// Starts recording, beginning with every node's current version.
-    pub fn record_from_now(&self, recorder: Arc<Recorder>) {
+    pub(crate) fn record_from_now(&self, recorder: Arc<Recorder>) {
         let mut state = self.0.lock();
         for (node, current) in &state.nodes {
             record(&recorder, node, &state.names[current.version]);
@@ -77,7 +77,7 @@ impl Versions {
     }
 
     /// Describes a node's version for a message. Returns `None` if the plan names no versions.
-    pub fn describe(&self, node: &str) -> Option<String> {
+    pub(crate) fn describe(&self, node: &str) -> Option<String> {
         let state = self.0.lock();
         let current = state.nodes.get(node)?;
         let name = &state.names[current.version];

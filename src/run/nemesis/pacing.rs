@@ -10,7 +10,7 @@ use histories::Fault;
 use crate::notes::schedule::Paced;
 
 /// How often the nemesis asks whether to hold faults back.
-pub const POLL_MS: u64 = 50;
+pub(crate) const POLL_MS: u64 = 50;
 /// If a fault is this late, those after it would begin and end all at once.
 const PILE_UP_MS: u64 = 2_000;
 /// If a change of members is this late, the next fault could cut off a node that is joining.
@@ -18,7 +18,7 @@ const OVERLAP_MS: u64 = 500;
 
 /// How far the faults of a run were put off.
 #[derive(Default)]
-pub struct Pacing {
+pub(crate) struct Pacing {
     paced: Paced,
     /// When the schedule was last found to stand still, if it does.
     held_at_ms: Option<u64>,
@@ -28,7 +28,7 @@ pub struct Pacing {
 
 impl Pacing {
     /// Puts the agenda's faults off for as long as `is_held`. The run ends at `end_ms`.
-    pub fn apply(&mut self, agenda: &mut Agenda, is_held: bool, now_ms: u64, end_ms: u64) {
+    pub(crate) fn apply(&mut self, agenda: &mut Agenda, is_held: bool, now_ms: u64, end_ms: u64) {
         let before_ms = std::mem::replace(&mut self.held_at_ms, is_held.then_some(now_ms));
         if is_held {
             let by_ms = now_ms.saturating_sub(before_ms.unwrap_or(now_ms));
@@ -39,7 +39,13 @@ impl Pacing {
     }
 
     /// Keeps the gaps after a fault of this kind that begins now, if an earlier step made it late.
-    pub fn follow_late(&mut self, agenda: &mut Agenda, kind: Kind, now_ms: u64, end_ms: u64) {
+    pub(crate) fn follow_late(
+        &mut self,
+        agenda: &mut Agenda,
+        kind: Kind,
+        now_ms: u64,
+        end_ms: u64,
+    ) {
         let late_ms = now_ms.saturating_sub(agenda.due_ms());
         if late_ms >= PILE_UP_MS || kind.needs_membership() && late_ms >= OVERLAP_MS {
             let held = agenda.hold_back(late_ms, 0, end_ms, &self.effective);
@@ -49,22 +55,22 @@ impl Pacing {
         }
     }
 
-    pub fn note_standstill(&mut self, time_ms: u64) {
+    pub(crate) fn note_standstill(&mut self, time_ms: u64) {
         self.paced.held_ms += time_ms;
     }
 
-    pub fn note_beginning(&mut self) {
+    pub(crate) fn note_beginning(&mut self) {
         self.paced.delayed += u64::from(self.paced.held_ms > 0);
     }
 
-    pub fn note_effect(&mut self, kind: Kind, fault: &Fault) {
+    pub(crate) fn note_effect(&mut self, kind: Kind, fault: &Fault) {
         if fault.effective == Some(true) {
             self.effective.insert(kind);
         }
     }
 
     /// Returns what was done, unless no fault has felt it. It lacks the time of a start.
-    pub fn finish(self) -> Option<Paced> {
+    pub(crate) fn finish(self) -> Option<Paced> {
         Some(self.paced).filter(|paced| paced.delayed + paced.dropped > 0)
     }
 }

@@ -16,7 +16,7 @@ const WATCHED_PERCENT: u64 = 150;
 
 /// The time for which a scenario has waited in vain for a write.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct ServiceWait {
+pub(crate) struct ServiceWait {
     /// A shorter wait is for a majority that need not serve.
     long_ms: u64,
     needed_ms: u64,
@@ -28,7 +28,7 @@ pub struct ServiceWait {
 
 impl ServiceWait {
     /// Takes the limit for which the scenarios were drawn, and that of the run.
-    pub fn new(drawn_limit_ms: u64, limit_ms: u64) -> Self {
+    pub(crate) fn new(drawn_limit_ms: u64, limit_ms: u64) -> Self {
         let watched_ms = |limit_ms: u64| limit_ms.saturating_mul(WATCHED_PERCENT) / 100;
         ServiceWait {
             long_ms: watched_ms(drawn_limit_ms),

@@ -18,7 +18,7 @@ use super::probe::{NodeProbe, runtime};
 const OUTPUT_CHARS_MAX: usize = 200;
 
 /// The commands of a system.
-pub struct SystemCommands {
+pub(crate) struct SystemCommands {
     system: System,
     /// Enters a network that reaches every node.
     entrance: Entrance,
@@ -27,7 +27,7 @@ pub struct SystemCommands {
 
 impl SystemCommands {
     /// Returns the system's commands, or `None` if it has none.
-    pub fn of(system: &System, entrance: Entrance) -> Result<Option<Self>> {
+    pub(crate) fn of(system: &System, entrance: Entrance) -> Result<Option<Self>> {
         let commands = SystemCommands {
             system: system.clone(),
             entrance,

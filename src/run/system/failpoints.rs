@@ -29,7 +29,7 @@ const POINTS_MAX: usize = 5_000;
 const SEARCH_BYTES_MAX: u64 = 1 << 20;
 
 /// The failpoints of a group's nodes.
-pub struct SystemFailpoints {
+pub(crate) struct SystemFailpoints {
     system: System,
     library: FailpointLibrary,
     requests: FailpointRequests,
@@ -57,7 +57,7 @@ struct Armed {
 
 impl SystemFailpoints {
     /// Lists the points of nodes that serve.
-    pub fn of(
+    pub(crate) fn of(
         system: &System,
         entrance: Entrance,
         folder: &RunFolder,

@@ -21,7 +21,7 @@ use crate::store::RunFolder;
 
 /// Makes each group of the plan, in the order of their start, and lists their programs in the run
 /// folder.
-pub fn of(
+pub(crate) fn of(
     plan: &Plan,
     folder: &RunFolder,
     make: impl Fn(SystemPlan, &Setting) -> Result<System>,
@@ -52,7 +52,7 @@ pub fn of(
     Ok(groups)
 }
 
-pub fn list_programs(groups: &[System], folder: &RunFolder) -> Result<()> {
+pub(crate) fn list_programs(groups: &[System], folder: &RunFolder) -> Result<()> {
     let programs = Vec::from_iter(groups.iter().flat_map(|it| &it.programs));
     let list = serde_json::to_vec_pretty(&programs).map_err(Error::failed)?;
     folder
@@ -62,7 +62,7 @@ pub fn list_programs(groups: &[System], folder: &RunFolder) -> Result<()> {
 }
 
 /// Returns the main group, and the one that the clients talk to.
-pub fn main_and_served(groups: &[System]) -> Result<(&System, &System)> {
+pub(crate) fn main_and_served(groups: &[System]) -> Result<(&System, &System)> {
     let main = groups.iter().find(|it| it.is_main);
     let served = groups.iter().find(|it| it.definition.has_clients());
     main.zip(served)
@@ -70,7 +70,7 @@ pub fn main_and_served(groups: &[System]) -> Result<(&System, &System)> {
 }
 
 /// Collects something of every node, group after group.
-pub fn collect<T: IntoIterator, C: FromIterator<T::Item>>(
+pub(crate) fn collect<T: IntoIterator, C: FromIterator<T::Item>>(
     groups: &[System],
     of_group: impl Fn(&System) -> Result<T>,
 ) -> Result<C> {
@@ -79,7 +79,7 @@ pub fn collect<T: IntoIterator, C: FromIterator<T::Item>>(
 }
 
 /// Returns what follows the nodes' starts and exits.
-pub fn supervision(groups: &[System], exits: &Exits) -> Supervision {
+pub(crate) fn supervision(groups: &[System], exits: &Exits) -> Supervision {
     let mut supervision = Supervision::default();
     let callbacks = Vec::from_iter(groups.iter().map(System::on_start));
     let monitor = exits.clone();
@@ -99,7 +99,7 @@ pub fn supervision(groups: &[System], exits: &Exits) -> Supervision {
 }
 
 /// Returns how the sandbox serves the nodes' names, if it does.
-pub fn names(groups: &[System], folder: &RunFolder) -> Option<NameOptions> {
+pub(crate) fn names(groups: &[System], folder: &RunFolder) -> Option<NameOptions> {
     let mut names = NameOptions::default();
     names.scratch = folder.path().to_owned();
     let field = groups
@@ -123,7 +123,10 @@ pub fn names(groups: &[System], folder: &RunFolder) -> Option<NameOptions> {
 
 /// Calls `launch` for each group once those before it are ready. Groups that do not wait for each
 /// other start together, since each may need the other to become ready.
-pub fn start(groups: &[System], launch: impl Fn(&System) -> Result<()> + Sync) -> Result<()> {
+pub(crate) fn start(
+    groups: &[System],
+    launch: impl Fn(&System) -> Result<()> + Sync,
+) -> Result<()> {
     for stage in groups.chunk_by(|one, next| one.definition.stage() == next.definition.stage()) {
         let (sender, outcomes) = mpsc::channel();
         thread::scope(|scope| {

@@ -96,7 +96,7 @@ impl System {
     }
 
     /// Returns a program that the definition's commands run, and that this machine lacks.
-    pub fn missing_tool(&self) -> Option<&str> {
+    pub(crate) fn missing_tool(&self) -> Option<&str> {
         let tools = self
             .programs
             .iter()

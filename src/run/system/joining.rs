@@ -18,7 +18,7 @@ const LEADER_POLL: Duration = Duration::from_millis(50);
 impl System {
     /// Counts a replacement of the node, and fills in its definition anew. `entrance` leads to a
     /// network that reaches the `members`.
-    pub fn next_incarnation(
+    pub(crate) fn next_incarnation(
         &self,
         node: &str,
         members: &[Name],

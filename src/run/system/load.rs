@@ -47,7 +47,7 @@ pub(super) fn probers(shared: &Setting, nodes: Arc<[Node]>) -> Arc<Probers> {
 
 impl System {
     /// Returns the variables that the definition gives the user's tests.
-    pub fn test_variables(&self) -> Result<Vec<(OsString, OsString)>> {
+    pub(crate) fn test_variables(&self) -> Result<Vec<(OsString, OsString)>> {
         let scope = self
             .scope(0)?
             .with_certificates_in(&self.certificates.folder);
@@ -74,7 +74,7 @@ impl System {
     }
 
     /// Returns the plan's workload with this system's clients.
-    pub fn load(&self, plan: &Plan, folder: &RunFolder) -> Result<Load> {
+    pub(crate) fn load(&self, plan: &Plan, folder: &RunFolder) -> Result<Load> {
         let workload = match plan.has_only_tests() {
             // No client draws from it.
             true => &workloads::kinds::REGISTER,

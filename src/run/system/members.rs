@@ -26,7 +26,7 @@ use requests::Requests;
 const REDIRECT_PAUSE: Duration = Duration::from_millis(5);
 
 /// Returns `None` if the definition has no way to change the members.
-pub fn of(
+pub(crate) fn of(
     system: &System,
     entrance: Entrance,
 ) -> Result<Option<Box<dyn Membership + Send + Sync>>> {
@@ -49,7 +49,6 @@ pub fn of(
                 entrance,
             })
         }
-        Some(other) => return Err(Error::failed(format!("cannot change members by {other:?}"))),
     }))
 }
 

@@ -17,7 +17,7 @@ use crate::run::leftovers::temporary::Variable;
 
 impl System {
     /// Returns the specification of each node.
-    pub fn nodes(&self) -> Result<Vec<NodeSpec>> {
+    pub(crate) fn nodes(&self) -> Result<Vec<NodeSpec>> {
         let numbers = 0..self.places.len();
         numbers
             .map(|at| self.node(at).map_err(|why| self.problem(why)))
@@ -129,7 +129,7 @@ impl System {
     }
 
     /// Returns where each node has the programs that a fault can hit alone.
-    pub fn program_names(&self) -> ProgramNames {
+    pub(crate) fn program_names(&self) -> ProgramNames {
         let of_node = |(at, node): (usize, &Name)| {
             let beside = self.definition.beside.iter().filter(|it| it.on.has(at));
             let names = [&self.definition.node.name]
@@ -156,7 +156,7 @@ impl System {
     }
 
     /// Returns each node's restart commands, if they differ from those of its first start.
-    pub fn restarts(&self) -> Result<BTreeMap<Name, Vec<NodeCommand>>> {
+    pub(crate) fn restarts(&self) -> Result<BTreeMap<Name, Vec<NodeCommand>>> {
         if self.definition.node.args_of_new_cluster.is_empty() {
             return Ok(BTreeMap::new());
         }
@@ -170,7 +170,7 @@ impl System {
     }
 
     /// The commands that each node runs after its last stop.
-    pub fn teardown(&self) -> Result<Teardown> {
+    pub(crate) fn teardown(&self) -> Result<Teardown> {
         let of_node = |(at, place): (usize, &Place)| {
             Ok((
                 place.name.as_str().into(),
@@ -181,7 +181,7 @@ impl System {
     }
 
     /// Returns each node's commands per version, oldest first. Empty if the plan names no versions.
-    pub fn versions(&self) -> Result<Vec<VersionSpec>> {
+    pub(crate) fn versions(&self) -> Result<Vec<VersionSpec>> {
         let versions = self.versions.iter().map(|(name, program)| {
             let commands = self.places.iter().enumerate().map(|(at, place)| {
                 let commands = self.commands(at, program, Some(name));

@@ -41,7 +41,7 @@ const ANSWER_BYTES_MAX: u64 = 1 << 20;
 const OUTPUT_BYTES_MAX: u64 = 256 << 20;
 
 /// What the Raft trace says of each node, as the answer to a probe.
-pub type TracedRoles = Arc<Mutex<BTreeMap<Member, String>>>;
+pub(crate) type TracedRoles = Arc<Mutex<BTreeMap<Member, String>>>;
 
 /// A node's name, and a declared Raft group.
 type Member = (String, Option<String>);
@@ -49,7 +49,7 @@ type Member = (String, Option<String>);
 /// A probe of one node, with placeholders filled in. Run it on a thread whose network reaches the
 /// node.
 #[derive(Debug, Clone)]
-pub struct NodeProbe {
+pub(crate) struct NodeProbe {
     query: Query,
     limit_ms: u64,
     /// The connection of the last answer, if the probe keeps it.
@@ -87,7 +87,7 @@ impl Query {
 
 /// Asks one node for its role.
 #[derive(Debug, Clone)]
-pub struct RoleProbe {
+pub(crate) struct RoleProbe {
     probe: NodeProbe,
     /// How to interpret the response.
     pub roles: Roles,
@@ -95,7 +95,7 @@ pub struct RoleProbe {
 
 /// Why a node tells no role.
 #[derive(Debug, Clone)]
-pub struct Silence {
+pub(crate) struct Silence {
     pub why: Error,
     /// Its term, if it answers with status 503, as some do while they know no leader.
     pub term: Option<u64>,
@@ -110,17 +110,17 @@ struct Refusal {
 
 impl RoleProbe {
     /// See [`NodeProbe::for_polling`].
-    pub fn for_polling(self) -> Self {
+    pub(crate) fn for_polling(self) -> Self {
         let probe = self.probe.for_polling();
         RoleProbe { probe, ..self }
     }
 
-    pub async fn ask(&self) -> Result<Status> {
+    pub(crate) async fn ask(&self) -> Result<Status> {
         self.answer().await.0.map_err(|silence| silence.why)
     }
 
     /// Like `ask`, but keeps the term of a node that is unavailable. Also returns the answer's text.
-    pub async fn answer(&self) -> (Result<Status, Silence>, String) {
+    pub(crate) async fn answer(&self) -> (Result<Status, Silence>, String) {
         match self.probe.exchange().await {
             Ok(answer) => (Ok(self.roles.judge(&answer)), answer),
             Err(Refusal { why, unavailable }) => {
@@ -150,7 +150,7 @@ async fn traced_role(roles: &TracedRoles, member: &Member, address: SocketAddr) 
 impl System {
     /// Returns the first mistake in the gRPC requests, which only a running node may be able to show.
     /// Call it on a thread whose network reaches the nodes.
-    pub fn grpc_mistake(&self) -> Result<Option<Error>> {
+    pub(crate) fn grpc_mistake(&self) -> Result<Option<Error>> {
         for requests in self.layout().grpc_requests(&self.plan.client()?)? {
             let (connector, address) = (self.connector()?, self.address(&requests.port, 0));
             let checked = self.grpc_methods.check_at(
@@ -168,12 +168,12 @@ impl System {
     }
 
     /// Returns each node's role probe. Empty for a leaderless system.
-    pub fn role_probes(&self) -> Result<Vec<RoleProbe>> {
+    pub(crate) fn role_probes(&self) -> Result<Vec<RoleProbe>> {
         self.role_probes_in(self.aimed_raft_group())
     }
 
     /// Like `role_probes`, for any of the declared Raft groups.
-    pub fn role_probes_in(&self, raft_group: Option<&str>) -> Result<Vec<RoleProbe>> {
+    pub(crate) fn role_probes_in(&self, raft_group: Option<&str>) -> Result<Vec<RoleProbe>> {
         let Some(roles) = &self.definition.roles else {
             return Ok(Vec::new());
         };
@@ -195,12 +195,12 @@ impl System {
 
 impl NodeProbe {
     /// Creates a probe of node `at`. Fails if a placeholder cannot be filled in.
-    pub fn new(probe: &Probe, system: &System, at: usize) -> Result<Self> {
+    pub(crate) fn new(probe: &Probe, system: &System, at: usize) -> Result<Self> {
         NodeProbe::about(probe, system, at, &system.scope(at)?)
     }
 
     /// Creates a probe of node `at`, with placeholders filled in from `scope`.
-    pub fn about(probe: &Probe, system: &System, at: usize, scope: &Scope) -> Result<Self> {
+    pub(crate) fn about(probe: &Probe, system: &System, at: usize, scope: &Scope) -> Result<Self> {
         let address = |port: &str| system.address(port, at);
         let query = match probe {
             Probe::Http(http) => {
@@ -292,7 +292,7 @@ impl NodeProbe {
     /// Returns the probe for repeated use on one runtime. Under virtual time it keeps its HTTP
     /// connection, since a new one takes most of a poll's steps. It does so only at the clients'
     /// port: another may serve one connection at a time.
-    pub fn for_polling(self) -> Self {
+    pub(crate) fn for_polling(self) -> Self {
         let is_at_clients_port =
             matches!(&self.query, Query::Http(.., it) if it.0.port == "client");
         let kept = (is_at_clients_port && exact::is_inside()).then(Arc::default);
@@ -300,23 +300,23 @@ impl NodeProbe {
     }
 
     /// Sets the time limit for the response.
-    pub fn within(self, limit_ms: u64) -> Self {
+    pub(crate) fn within(self, limit_ms: u64) -> Self {
         NodeProbe { limit_ms, ..self }
     }
 
     /// Raises the time limit, if it is lower.
-    pub fn at_least(self, limit_ms: u64) -> Self {
+    pub(crate) fn at_least(self, limit_ms: u64) -> Self {
         let limit_ms = limit_ms.max(self.limit_ms);
         self.within(limit_ms)
     }
 
     /// Runs the probe on a new runtime and blocks until it completes.
-    pub fn ask_blocking(&self) -> Result<String> {
+    pub(crate) fn ask_blocking(&self) -> Result<String> {
         runtime()?.block_on(self.ask())
     }
 
     /// Runs the probe and returns the response.
-    pub async fn ask(&self) -> Result<String> {
+    pub(crate) async fn ask(&self) -> Result<String> {
         self.exchange().await.map_err(|refusal| refusal.why)
     }
 
@@ -370,7 +370,7 @@ impl NodeProbe {
             }
             Query::Remote(shell, words, variables) => {
                 let (shell, words, variables) = (shell.clone(), words.clone(), variables.clone());
-                let run = move || shell.run_with(&words, variables, limit_ms);
+                let run = move || shell.run(&words, variables, limit_ms);
                 let result = tokio::task::spawn_blocking(run).await;
                 (result.or_failed("failed to ask")).and_then(|it| it.map_err(Error::failed))
             }
@@ -389,7 +389,7 @@ fn headers(http: &HttpProbe, scope: &Scope) -> Result<Vec<(String, String)>> {
 }
 
 /// Returns a runtime for probes on the calling thread, and so in its network.
-pub fn runtime() -> Result<Runtime> {
+pub(crate) fn runtime() -> Result<Runtime> {
     let built = Builder::new_current_thread().enable_all().build();
     built.or_failed("failed to start a runtime")
 }

@@ -42,7 +42,7 @@ pub(super) struct Life {
 impl System {
     /// Runs the steps of `start.before` or `start.bootstrap`. For the latter, call it on a thread
     /// whose network reaches every node.
-    pub fn run_steps(&self, moment: Moment) -> Result<()> {
+    pub(crate) fn run_steps(&self, moment: Moment) -> Result<()> {
         for (index, step) in self.definition.start.steps(moment).iter().enumerate() {
             for at in (0..self.nodes_count()).filter(|at| step.nodes(moment).has(*at)) {
                 // The arguments may hold a password.
@@ -192,7 +192,7 @@ impl System {
 
     /// Checks that the steps of node `at`'s last start are done, and that it answers `ready.ask`.
     /// It gets at least `patience_ms` for that. Call it on a thread whose network reaches the node.
-    pub fn check_ready(&self, at: usize, patience_ms: u64) -> Result<()> {
+    pub(crate) fn check_ready(&self, at: usize, patience_ms: u64) -> Result<()> {
         if let Some(why) = self.lives.lock().get(&at).and_then(|it| it.pending.clone()) {
             return Err(why);
         }

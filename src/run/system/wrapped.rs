@@ -15,7 +15,7 @@ impl System {
     ///
     /// # Errors
     /// Fails if it does not tell a version of at least the definition's minimum.
-    pub fn look_behind_wrapper(&mut self, pids: impl FnOnce() -> Vec<i32>) -> Result<()> {
+    pub(crate) fn look_behind_wrapper(&mut self, pids: impl FnOnce() -> Vec<i32>) -> Result<()> {
         let wrapper = self
             .program
             .path

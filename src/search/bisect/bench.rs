@@ -52,7 +52,7 @@ pub(crate) struct Bench<'a> {
 impl<'a> Bench<'a> {
     /// Points the plan that was read from `path` at the programs of this machine. `binary` is the
     /// one that a build makes. `on_moved` gets each path that was replaced.
-    pub fn new(
+    pub(crate) fn new(
         mut plan: Plan,
         path: &Path,
         source: Source<'a>,
@@ -94,7 +94,7 @@ impl<'a> Bench<'a> {
     }
 
     /// Bisects the versions. Returns `None` if the user stopped it. Build logs go to `logs`.
-    pub fn bisect(
+    pub(crate) fn bisect(
         &mut self,
         runner: &mut Runner,
         logs: &Path,

@@ -27,7 +27,7 @@ pub(crate) struct Commits {
 
 impl Commits {
     /// Clones the repository of the working directory.
-    pub fn between(good: &str, bad: &str) -> Result<Self> {
+    pub(crate) fn between(good: &str, bad: &str) -> Result<Self> {
         let root = PathBuf::from(git(Path::new("."), &["rev-parse", "--show-toplevel"])?);
         let resolve = |name| {
             git(
@@ -70,7 +70,7 @@ impl Commits {
     }
 
     /// Points the plan at the clone. `binary` is the built program, relative to the repository.
-    pub fn redirect(&self, plan: &mut Plan, binary: Option<&Path>) -> Result<()> {
+    pub(crate) fn redirect(&self, plan: &mut Plan, binary: Option<&Path>) -> Result<()> {
         let system = &mut plan.system;
         if let Some(binary) = binary {
             *system.newest_binary() = Some(self.root.join(binary));
@@ -91,7 +91,7 @@ impl Commits {
     }
 
     /// Checks out a commit and builds it. The build's output goes to a file in `logs`.
-    pub fn build(&self, name: &str, command: &str, logs: &Path) -> Result<()> {
+    pub(crate) fn build(&self, name: &str, command: &str, logs: &Path) -> Result<()> {
         // A partial clone lacks files, and only it has the remote and the credentials to get them.
         // Counting their lines fetches them in one go.
         let nothing = git(&self.root, &["hash-object", "-t", "tree", "--stdin"])?;

@@ -13,7 +13,7 @@ pub(super) struct ShuffleBags {
 }
 
 impl ShuffleBags {
-    pub fn new(seed: u64) -> Self {
+    pub(crate) fn new(seed: u64) -> Self {
         ShuffleBags {
             stream: Stream::new(seed, Purpose::Campaign, 1),
             left: BTreeMap::new(),
@@ -21,13 +21,19 @@ impl ShuffleBags {
     }
 
     /// Returns the next card of the named bag, or `None` if `cards` is empty.
-    pub fn deal<T: Clone>(&mut self, bag: &str, cards: &[T]) -> Option<T> {
+    pub(crate) fn deal<T: Clone>(&mut self, bag: &str, cards: &[T]) -> Option<T> {
         let left = self.left.entry((bag.to_owned(), cards.len())).or_default();
         self.stream.deal(left, cards)
     }
 
     /// Deals a value into a field, unless the user typed one.
-    pub fn vary<T: Clone, U>(&mut self, bag: &str, typed: &Option<U>, field: &mut T, cards: &[T]) {
+    pub(crate) fn vary<T: Clone, U>(
+        &mut self,
+        bag: &str,
+        typed: &Option<U>,
+        field: &mut T,
+        cards: &[T],
+    ) {
         if let (None, Some(card)) = (typed, self.deal(bag, cards)) {
             *field = card;
         }

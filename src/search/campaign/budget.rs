@@ -20,30 +20,30 @@ const RECENT: usize = 16;
 pub(super) struct Overheads(VecDeque<[u64; 2]>);
 
 impl Overheads {
-    pub fn learn(&mut self, start_ms: u64, end_ms: u64) {
+    pub(crate) fn learn(&mut self, start_ms: u64, end_ms: u64) {
         self.0.push_front([start_ms, end_ms]);
         self.0.truncate(RECENT);
     }
 
     /// Returns the least limit for further starts, if a recent one has outlasted the default. A limit
     /// grows only while a node computes, and a slow start may also wait for a while.
-    pub fn grown_start_limit_ms(&self) -> Option<u64> {
+    pub(crate) fn grown_start_limit_ms(&self) -> Option<u64> {
         let longest_ms = self.0.iter().map(|[start_ms, _]| *start_ms).max()?;
         (longest_ms > Ready::LIMIT_MS).then_some(2 * longest_ms)
     }
 
     /// Returns the longest workload of a run that must be over in `left_ms`.
-    pub fn playable_ms(&self, left_ms: u64) -> u64 {
+    pub(crate) fn playable_ms(&self, left_ms: u64) -> u64 {
         left_ms.saturating_sub(self.whole_ms(0))
     }
 
     /// Returns the time of a whole run with a workload of this length.
-    pub fn whole_ms(&self, workload_ms: u64) -> u64 {
+    pub(crate) fn whole_ms(&self, workload_ms: u64) -> u64 {
         self.usual_ms(0).unwrap_or(START_MS) + workload_ms + self.end_ms()
     }
 
     /// Returns the time that a run needs after its workload.
-    pub fn end_ms(&self) -> u64 {
+    pub(crate) fn end_ms(&self) -> u64 {
         self.usual_ms(1).unwrap_or(0).max(END_MS)
     }
 

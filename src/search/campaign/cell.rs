@@ -23,7 +23,7 @@ pub(crate) struct Cell {
 }
 
 impl Cell {
-    pub fn new(mut plan: Plan, generator: Option<PlanGenerator>) -> Self {
+    pub(crate) fn new(mut plan: Plan, generator: Option<PlanGenerator>) -> Self {
         // A plan from another campaign may have some, and this one has not found them.
         plan.check.set_aside.clear();
         let faults = match plan.faults.required {
@@ -51,7 +51,7 @@ impl Cell {
 
     /// Returns whether all that it runs is part of Whitewater's executable. Any other program may load
     /// modules, libraries or settings that its checksum does not cover.
-    pub fn is_embedded(&self) -> bool {
+    pub(crate) fn is_embedded(&self) -> bool {
         let (plan, system) = (&self.plan, &self.plan.system);
         let is_embedded = system
             .definition()
@@ -65,7 +65,7 @@ impl Cell {
     }
 
     /// Returns the time that even the shortest run needs.
-    pub fn least_ms(&self) -> u64 {
+    pub(crate) fn least_ms(&self) -> u64 {
         match &self.generator {
             Some(generator) => generator.shortest_ms() + OVERHEAD_MS,
             None => self.plan.duration_ms + OVERHEAD_MS,
@@ -73,7 +73,7 @@ impl Cell {
     }
 
     /// Returns whether its next plan must wait for the measuring runs. `most` is how many may run at once.
-    pub fn is_waiting(&self, most: u64) -> bool {
+    pub(crate) fn is_waiting(&self, most: u64) -> bool {
         self.generator
             .as_ref()
             .is_some_and(PlanGenerator::is_untimed)
@@ -81,12 +81,12 @@ impl Cell {
     }
 
     /// Notes that a measuring run will be made.
-    pub fn expect_measurement(&mut self) {
+    pub(crate) fn expect_measurement(&mut self) {
         self.measurement.under_way += 1;
     }
 
     /// Learns the timing from a measuring run.
-    pub fn measure(&mut self, run: &Finished) {
+    pub(crate) fn measure(&mut self, run: &Finished) {
         let history = run.outcome.judged.as_ref().map(|(history, _)| history);
         self.measurement.add(history, run.start_ms);
         if let Some(generator) = self.generator.as_mut().filter(|it| it.is_untimed())
@@ -97,7 +97,7 @@ impl Cell {
     }
 
     /// Returns the next run's plan. `left_ms` is the longest workload that fits the time.
-    pub fn next(&mut self, seed: u64, left_ms: u64) -> Result<Drawn, PlanError> {
+    pub(crate) fn next(&mut self, seed: u64, left_ms: u64) -> Result<Drawn, PlanError> {
         let mut drawn = match &mut self.generator {
             Some(generator) => generator.next(seed, left_ms)?,
             None => Drawn {

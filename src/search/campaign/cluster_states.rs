@@ -20,7 +20,7 @@ pub(crate) struct ClusterStates {
 }
 
 impl ClusterStates {
-    pub fn see(&mut self, state: u32, at_ms: u64) {
+    pub(crate) fn see(&mut self, state: u32, at_ms: u64) {
         self.until_ms = self.until_ms.max(at_ms);
         if self.first_seen_ms.len() < STATES_MAX || self.first_seen_ms.contains_key(&state) {
             let first_ms = self.first_seen_ms.entry(state).or_insert(at_ms);
@@ -29,7 +29,7 @@ impl ClusterStates {
     }
 
     /// Adds a shard, as if both had begun together.
-    pub fn join(&mut self, shard: ClusterStates) {
+    pub(crate) fn join(&mut self, shard: ClusterStates) {
         self.until_ms = self.until_ms.max(shard.until_ms);
         self.remember(shard.earlier);
         for (state, at_ms) in shard.first_seen_ms {
@@ -37,7 +37,7 @@ impl ClusterStates {
         }
     }
 
-    pub fn inherit(&mut self, night: &ClusterStates) {
+    pub(crate) fn inherit(&mut self, night: &ClusterStates) {
         self.remember(night.first_seen_ms.keys().chain(&night.earlier).copied());
     }
 
@@ -49,17 +49,17 @@ impl ClusterStates {
         }
     }
 
-    pub fn until_ms(&self) -> u64 {
+    pub(crate) fn until_ms(&self) -> u64 {
         self.until_ms
     }
 
     /// Returns the count of all states over time.
-    pub fn all(&self) -> Growth {
+    pub(crate) fn all(&self) -> Growth {
         Growth::of(self.first_seen_ms.values().copied())
     }
 
     /// Returns the count of those that no earlier campaign had, if one was compared.
-    pub fn unprecedented(&self) -> Option<Growth> {
+    pub(crate) fn unprecedented(&self) -> Option<Growth> {
         let new = self
             .first_seen_ms
             .iter()
@@ -68,7 +68,7 @@ impl ClusterStates {
     }
 
     /// Says how many states there were, and whether their number still grew.
-    pub fn line(&self) -> Option<String> {
+    pub(crate) fn line(&self) -> Option<String> {
         let total = self.first_seen_ms.len();
         let late = total - self.all().at(self.until_ms - self.until_ms / 4);
         let growth = match total {
@@ -104,7 +104,7 @@ impl Growth {
         Growth(times_ms)
     }
 
-    pub fn at(&self, time_ms: u64) -> usize {
+    pub(crate) fn at(&self, time_ms: u64) -> usize {
         self.0.partition_point(|rose_ms| *rose_ms <= time_ms)
     }
 }

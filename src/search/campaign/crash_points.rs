@@ -25,7 +25,7 @@ pub(super) struct CrashPoints {
 
 impl CrashPoints {
     /// Takes in a run's operations and crashes.
-    pub fn learn(&mut self, run: &RunSummary) {
+    pub(crate) fn learn(&mut self, run: &RunSummary) {
         for (kind, count) in &run.file_operations {
             if self.census.len() < KINDS_MAX || self.census.contains_key(kind) {
                 let sum = self.census.entry(kind.clone()).or_default();
@@ -41,7 +41,7 @@ impl CrashPoints {
 
     /// Returns the points to try next, the least tried first. Each kind of operation gets one
     /// before any gets a second, and the rare kinds lead.
-    pub fn due(&self, crashes: &[CrashKind], seed: u64) -> Vec<Point> {
+    pub(crate) fn due(&self, crashes: &[CrashKind], seed: u64) -> Vec<Point> {
         let mut stream = Stream::new(seed, Purpose::Campaign, 3);
         let turns = |point: &Point| tries_of(&self.attempts, point).turns();
         let mut due = Vec::new();
@@ -62,7 +62,7 @@ impl CrashPoints {
     }
 
     /// Says at how many points a node crashed, and names the others. Says nothing if no run tried.
-    pub fn lines(&self) -> Vec<String> {
+    pub(crate) fn lines(&self) -> Vec<String> {
         if self.attempts.is_empty() {
             return Vec::new();
         }

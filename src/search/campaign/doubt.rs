@@ -27,7 +27,7 @@ pub(crate) enum Doubt {
 
 impl Doubt {
     /// Returns those that cannot arise, since an option or the definition decides the setting.
-    pub fn settled(plan: &Plan, typed: &PlanArgs) -> BTreeSet<Doubt> {
+    pub(crate) fn settled(plan: &Plan, typed: &PlanArgs) -> BTreeSet<Doubt> {
         let definition = plan.system.definition();
         let excluded = Vec::from_iter(definition.iter().flat_map(|it| &it.walk.exclude));
         let has_disk = typed.disk.or(plan.declared_disk()).is_some();
@@ -48,7 +48,7 @@ impl Doubt {
     }
 
     /// Says what is in doubt, and how to settle it.
-    pub fn advice(self) -> &'static str {
+    pub(crate) fn advice(self) -> &'static str {
         match self {
             Doubt::Nodes => {
                 "the campaign chose the number of nodes (hint: if the system need not work with that many, \

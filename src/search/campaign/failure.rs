@@ -14,7 +14,7 @@ use crate::search::signature::Signature;
 
 /// The invalid runs with one signature.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct Failure {
+pub(crate) struct Failure {
     /// What the runs share.
     pub signature: Signature,
     /// Whether an earlier campaign had it.

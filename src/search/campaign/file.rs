@@ -38,7 +38,7 @@ pub(crate) struct Request {
 
 impl Request {
     /// Plans the cell. `fresh_seed` applies unless a seed was given.
-    pub fn cell(&self, fresh_seed: u64) -> Result<Cell, PlanError> {
+    pub(crate) fn cell(&self, fresh_seed: u64) -> Result<Cell, PlanError> {
         let args = &self.args;
         let planned = PlanGenerator::or_fixed(&args.plan, args.run_time, fresh_seed, args.fixed);
         let (plan, generator) = planned.map_err(|error| match &args.file {

@@ -25,7 +25,7 @@ pub(crate) struct Folder {
 }
 
 impl Folder {
-    pub fn create(store: &Path, seed: u64) -> Result<Self, StoreError> {
+    pub(crate) fn create(store: &Path, seed: u64) -> Result<Self, StoreError> {
         let path = store::create_unique(store, &format!("campaign-{seed}"))?;
         // Where locks do not work, no other process gets one either.
         let unlocked = || Folder {
@@ -37,7 +37,7 @@ impl Folder {
 
     /// Finds an unfinished campaign of the same cells, versions and shard. An older one belongs to
     /// another night, and would leave this one too little time.
-    pub fn resume(store: &Path, wanted: &Summary) -> Option<(Self, Summary)> {
+    pub(crate) fn resume(store: &Path, wanted: &Summary) -> Option<(Self, Summary)> {
         let read = |path: &Path| {
             Summary::read(path).ok().filter(|found| {
                 found.unfinished
@@ -73,7 +73,7 @@ impl Folder {
     }
 
     /// Removes the lock of a campaign that will not be resumed.
-    pub fn release(self) {
+    pub(crate) fn release(self) {
         // On NFS, a file that is removed while open stays under another name.
         drop(self.locks);
         if let Err(error) = fs::remove_file(self.path.join(LOCK_FILE)) {
@@ -191,7 +191,7 @@ impl Retention {
     /// Deletes the campaigns of earlier nights, oldest first, and then runs of the current one.
     /// Campaigns under way and the example of each current failure stay. Returns a line for each
     /// deletion.
-    pub fn apply(self, store: &Path, current: &mut Summary) -> Vec<String> {
+    pub(crate) fn apply(self, store: &Path, current: &mut Summary) -> Vec<String> {
         if self.age.is_none() && self.bytes.is_none() {
             return Vec::new();
         }

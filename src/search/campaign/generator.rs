@@ -39,7 +39,7 @@ const SHORT_MS: (u64, u64) = (6_000, 30_000);
 
 /// Varies the plan between runs, using earlier observations of the system and the machine.
 #[derive(Debug)]
-pub struct PlanGenerator {
+pub(crate) struct PlanGenerator {
     base: Plan,
     typed: PlanArgs,
     run_time_ms: Option<u64>,
@@ -104,7 +104,7 @@ impl PlanGenerator {
     ///
     /// # Errors
     /// Fails if the options are invalid or name a scenario that no run could play.
-    pub fn or_fixed(
+    pub(crate) fn or_fixed(
         typed: &PlanArgs,
         run_time_ms: Option<u64>,
         fresh_seed: u64,

@@ -77,7 +77,7 @@ pub(super) fn plan(mut plan: Plan, keeps_rate: bool) -> Result<Option<Plan>, Pla
         .map(|(id, action)| failover(id, action.clone(), wait_ms));
     plan.schedule = Schedule::new(failovers.collect());
     plan.schedule
-        .complete_in(plan.seed, &plan.system.fault_groups());
+        .complete(plan.seed, &plan.system.fault_groups());
     plan.validate()?;
     Ok(Some(plan))
 }
@@ -109,12 +109,12 @@ pub(super) struct Measurement {
 
 impl Measurement {
     /// Returns whether the cell must wait for its measuring runs. `most` is how many may run at once.
-    pub fn is_awaited(&self, most: u64) -> bool {
+    pub(crate) fn is_awaited(&self, most: u64) -> bool {
         self.under_way >= most || self.under_way > 0 && self.ended > 0
     }
 
     /// Adds a run that has ended. `start_ms` is its cluster's start-up time.
-    pub fn add(&mut self, history: Option<&History>, start_ms: u64) {
+    pub(crate) fn add(&mut self, history: Option<&History>, start_ms: u64) {
         (self.under_way, self.ended) = (self.under_way - 1, self.ended + 1);
         if let Some(history) = history {
             let (roles, faults) = (
@@ -128,13 +128,13 @@ impl Measurement {
     }
 
     /// Returns whether no further run is needed, or of use.
-    pub fn is_over(&self) -> bool {
+    pub(crate) fn is_over(&self) -> bool {
         self.timeouts_ms.len() >= FAILOVERS_ENOUGH
             || self.under_way == 0 && (self.ended >= ATTEMPTS || !self.timeouts_ms.is_empty())
     }
 
     /// Returns the election timeout and the start-up time, if a failover was seen.
-    pub fn timing(&self) -> Option<(u64, u64)> {
+    pub(crate) fn timing(&self) -> Option<(u64, u64)> {
         let election_ms = election_ms(self.timeouts_ms.clone())?;
         Some((election_ms, self.start_ms?.next_multiple_of(500)))
     }

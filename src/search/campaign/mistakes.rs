@@ -10,7 +10,7 @@ const PAGE: &str = include_str!("../../../docs/mistakes.md");
 pub(super) struct Mistakes(&'static str);
 
 impl Mistakes {
-    pub fn behind(problem: &Problem) -> Option<Self> {
+    pub(crate) fn behind(problem: &Problem) -> Option<Self> {
         Some(Mistakes::of(
             problem
                 .fingerprints
@@ -39,13 +39,13 @@ impl Mistakes {
         })
     }
 
-    pub fn line(self) -> String {
+    pub(crate) fn line(self) -> String {
         let anchor = self.0.to_lowercase().replace(' ', "-");
         format!("candidate causes: whitewater docs mistakes --section {anchor}")
     }
 
     /// Returns the rows of its table, the header first. A report has no manual to link to.
-    pub fn table(self) -> impl Iterator<Item = Vec<&'static str>> {
+    pub(crate) fn table(self) -> impl Iterator<Item = Vec<&'static str>> {
         let section = PAGE
             .split("\n## ")
             .find(|section| section.lines().next() == Some(self.0));

@@ -27,7 +27,7 @@ pub(super) struct Attempt {
 }
 
 impl Attempt {
-    pub fn of(summary: &Summary) -> Self {
+    pub(crate) fn of(summary: &Summary) -> Self {
         let (index, count) = summary.shard.map_or((1, 1), |it| (it.index, it.count));
         let mut asked = file::tested(summary.cells.iter().map(|it| &it.options[..]));
         if let Some(seeds) = asked.get_mut("seed") {
@@ -56,7 +56,7 @@ impl Attempt {
     ///
     /// A shard may be run again, or wait long in a queue, or have a seed or a build of its own. But
     /// two of these at once are what the next night looks like.
-    pub fn is_joined_by(&self, later: &Attempt) -> bool {
+    pub(crate) fn is_joined_by(&self, later: &Attempt) -> bool {
         let signs = [
             self.is_finished && self.index == later.index,
             later.began > self.began + NIGHT,
@@ -68,7 +68,7 @@ impl Attempt {
     }
 
     /// Returns whether both test the same cells, as one job does night after night.
-    pub fn has_cells_of(&self, other: &Attempt) -> bool {
+    pub(crate) fn has_cells_of(&self, other: &Attempt) -> bool {
         self.asked.get("cells") == other.asked.get("cells")
     }
 }

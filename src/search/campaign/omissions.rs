@@ -39,7 +39,7 @@ pub(crate) enum Omission {
 
 impl Omission {
     /// Returns those around the frequent problems of a cell, each with the percentage of runs that should take it.
-    pub fn due<'a>(
+    pub(crate) fn due<'a>(
         summary: &'a Summary,
         cell: &'a str,
     ) -> impl Iterator<Item = (&'a Problem, Omission, u64)> {
@@ -85,7 +85,7 @@ impl Omission {
     }
 
     /// Returns the ways that may lead around a problem. Those that hide the least come first.
-    pub fn around(problem: &Problem, summary: &Summary) -> Vec<Omission> {
+    pub(crate) fn around(problem: &Problem, summary: &Summary) -> Vec<Omission> {
         let Some(found) = usual_sign(problem, summary) else {
             return Vec::new();
         };
@@ -137,7 +137,7 @@ impl Omission {
     }
 
     /// Takes its operation or check out of a plan. Faults must go before the schedule is drawn.
-    pub fn relax(&self, plan: &mut Plan) {
+    pub(crate) fn relax(&self, plan: &mut Plan) {
         match self {
             Omission::Operation(name) => drop(plan.workload.left_out.insert(name.clone())),
             Omission::Check(entry) => drop(plan.check.set_aside.insert(entry.clone())),
@@ -146,7 +146,7 @@ impl Omission {
     }
 
     /// Says what the runs of a campaign went without.
-    pub fn line(summary: &Summary) -> Option<String> {
+    pub(crate) fn line(summary: &Summary) -> Option<String> {
         let mut taken = Vec::from_iter(summary.runs.iter().flat_map(|run| &run.omissions));
         taken.sort();
         let counts = taken

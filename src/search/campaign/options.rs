@@ -13,7 +13,7 @@ use crate::units::time_ms;
 
 /// The options of `campaign`.
 #[derive(Debug, Clone, Args)]
-pub struct CampaignArgs {
+pub(crate) struct CampaignArgs {
     /// A campaign file with these options in TOML
     ///
     /// A list of values creates one cell (a combination of options) for each value.
@@ -90,8 +90,7 @@ pub struct CampaignArgs {
 
 /// How many runs go side by side.
 #[derive(Debug, Clone, Default, Args)]
-#[non_exhaustive]
-pub struct JobsArgs {
+pub(crate) struct JobsArgs {
     /// Number of parallel runs [default: adapts to the machine's load; for replay, rewind and
     /// bisect, one per four CPUs]
     #[arg(long, value_name = "N", value_parser = value_parser!(u64).range(1..=256))]
@@ -100,8 +99,7 @@ pub struct JobsArgs {
 
 /// How a campaign is spread over machines.
 #[derive(Debug, Clone, Default, Args)]
-#[non_exhaustive]
-pub struct SpreadArgs {
+pub(crate) struct SpreadArgs {
     /// Run only shard I of N
     ///
     /// I may count from 0 or 1. See `whitewater docs ci` for a complete CI job.
@@ -122,8 +120,7 @@ pub struct SpreadArgs {
 
 /// An engine that runs a job on many machines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-#[non_exhaustive]
-pub enum Engine {
+pub(crate) enum Engine {
     /// An Indexed Job
     Kubernetes,
     /// A job array for sbatch
@@ -138,8 +135,7 @@ pub enum Engine {
 
 /// What the store keeps.
 #[derive(Debug, Clone, Default, Args)]
-#[non_exhaustive]
-pub struct RetentionArgs {
+pub(crate) struct RetentionArgs {
     /// Delete earlier campaigns from the store if they are older than this, e.g. 30d
     #[arg(long, value_name = "TIME", value_parser = age)]
     pub keep: Option<Duration>,
@@ -151,8 +147,7 @@ pub struct RetentionArgs {
 
 /// How `campaign` and `merge` judge and publish their summary.
 #[derive(Debug, Clone, Default, Args)]
-#[non_exhaustive]
-pub struct SummaryArgs {
+pub(crate) struct SummaryArgs {
     /// Compare with an earlier campaign, whose problems count as known
     ///
     /// Give the directory, archive or URL of a campaign or a merge. A campaign runs the plans of

@@ -124,14 +124,14 @@ pub(crate) struct Inherited {
 
 impl Inherited {
     /// Returns the runs of the plan since the problem was last seen, with this night's.
-    pub fn all_retests(&self) -> Retest {
+    pub(crate) fn all_retests(&self) -> Retest {
         self.problem.retest.plus(self.retest)
     }
 }
 
 impl Problem {
     /// Creates a problem without runs. The `occasion` sets its id apart from others with this fingerprint.
-    pub fn founded(found: &Fingerprint, system: &str, occasion: &str) -> Problem {
+    pub(crate) fn founded(found: &Fingerprint, system: &str, occasion: &str) -> Problem {
         let checksum = crc32fast::hash(format!("{system} {found} {occasion}").as_bytes());
         Problem {
             id: format!("{}-{:06x}", found.symptom.kind, checksum >> 8),
@@ -142,7 +142,7 @@ impl Problem {
         }
     }
 
-    pub fn see_on(&mut self, time: &str) {
+    pub(crate) fn see_on(&mut self, time: &str) {
         let day = day(time).to_owned();
         if self.since.is_empty() || day < self.since {
             self.since.clone_from(&day);
@@ -150,20 +150,20 @@ impl Problem {
         self.last_seen = day.max(self.last_seen.clone());
     }
 
-    pub fn is_seen(&self) -> bool {
+    pub(crate) fn is_seen(&self) -> bool {
         self.rate.failed > 0
     }
 
     /// Returns whether this campaign has shown it, and it is not accepted.
-    pub fn is_open(&self) -> bool {
+    pub(crate) fn is_open(&self) -> bool {
         self.status < Status::Accepted
     }
 
-    pub fn fails_campaign(&self) -> bool {
+    pub(crate) fn fails_campaign(&self) -> bool {
         self.is_open() && !self.is_undecided
     }
 
-    pub fn runs_in<'a>(
+    pub(crate) fn runs_in<'a>(
         &'a self,
         summary: &'a Summary,
     ) -> impl Iterator<Item = &'a RunSummary> + Clone {
@@ -172,7 +172,7 @@ impl Problem {
 
     /// Returns its faults that the runs of its system and workloads could not have had, or all if they
     /// had none. Most faults of a run are incidental, so one that chance left out does not count.
-    pub fn untried_faults(&self, summary: &Summary) -> BTreeSet<String> {
+    pub(crate) fn untried_faults(&self, summary: &Summary) -> BTreeSet<String> {
         let alike = summary.runs.iter().filter(|run| {
             run.system == self.system
                 && self.signatures.iter().any(|it| it.workload == run.workload)
@@ -187,13 +187,13 @@ impl Problem {
     }
 
     /// Returns its example if that has a text report, or else another of its runs that has.
-    pub fn reported_run<'a>(&'a self, summary: &'a Summary) -> Option<&'a RunSummary> {
+    pub(crate) fn reported_run<'a>(&'a self, summary: &'a Summary) -> Option<&'a RunSummary> {
         let reported = self.runs_in(summary).filter(|run| run.text.is_some());
         reported.min_by_key(|run| run.folder != self.folder)
     }
 
     /// Returns whether a cell's program or arguments have changed since it was last seen.
-    pub fn is_of_other_builds(&self, cell: &CellSummary) -> bool {
+    pub(crate) fn is_of_other_builds(&self, cell: &CellSummary) -> bool {
         !self.builds.is_empty()
             && self
                 .builds
@@ -202,20 +202,20 @@ impl Problem {
     }
 
     /// Returns the diagnosis of the minimal run, if this campaign's experiments have made one.
-    pub fn minimal_story(&self) -> Option<&Diagnosis> {
+    pub(crate) fn minimal_story(&self) -> Option<&Diagnosis> {
         self.explained_run
             .and(self.explanation.as_ref()?.diagnosis.as_ref())
     }
 
     /// Returns what to tell of it in this campaign.
-    pub fn story(&self) -> Option<&Diagnosis> {
+    pub(crate) fn story(&self) -> Option<&Diagnosis> {
         self.minimal_story()
             .or(self.diagnosis.as_ref())
             .filter(|_| self.is_seen())
     }
 
     /// Returns the entry that would accept it, as TOML.
-    pub fn entry_to_accept(&self) -> Option<String> {
+    pub(crate) fn entry_to_accept(&self) -> Option<String> {
         let found = self.fingerprints.first().filter(|_| self.is_open())?;
         Some(Accepted::of(found, &format!("see problem {}", self.id))?.to_toml())
     }
@@ -267,14 +267,14 @@ impl Problem {
     }
 
     /// Returns the name of its plan's file. The id may come from a file that anyone wrote.
-    pub fn plan_name(&self) -> String {
+    pub(crate) fn plan_name(&self) -> String {
         self.id
             .replace(|character: char| !character.is_ascii_alphanumeric(), "-")
             + ".toml"
     }
 
     /// Says how often, where and since when it shows.
-    pub fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         if self.status == Status::Fixed {
             return match self.retest.is_fixed() {
                 true => self.retest.to_string(),
@@ -300,7 +300,7 @@ impl Problem {
     }
 
     /// Returns its cause and the evidence for its status, a line each. A fixed one needs none.
-    pub fn details(&self) -> Vec<String> {
+    pub(crate) fn details(&self) -> Vec<String> {
         if self.status == Status::Fixed {
             return Vec::new();
         }

@@ -18,7 +18,7 @@ pub(super) struct Rare {
 }
 
 impl Rare {
-    pub fn learn(&mut self, inside: &Instrumentation, plan: &Arc<Plan>) {
+    pub(crate) fn learn(&mut self, inside: &Instrumentation, plan: &Arc<Plan>) {
         self.runs += 1;
         for (message, _) in inside.assertions.iter().filter(|it| *it.1 > 0) {
             let turns = self.turns.get(message).map_or(0, |it| it.0);
@@ -31,13 +31,13 @@ impl Rare {
 
     /// Returns a plan that reached the rarest assertion and fits into `left_ms`. A plan that keeps
     /// missing it so makes way for others.
-    pub fn due(&mut self, left_ms: u64) -> Option<&Plan> {
+    pub(crate) fn due(&mut self, left_ms: u64) -> Option<&Plan> {
         let (turns, plan) = self.rarest(left_ms)?;
         *turns += 1;
         Some(plan)
     }
 
-    pub fn rarest(&mut self, left_ms: u64) -> Option<&mut (u64, Arc<Plan>)> {
+    pub(crate) fn rarest(&mut self, left_ms: u64) -> Option<&mut (u64, Arc<Plan>)> {
         let rare = (self.turns.values_mut())
             .filter(|it| it.0 * RARE_ONE_IN <= self.runs && it.1.duration_ms <= left_ms);
         rare.min_by_key(|it| it.0)

@@ -10,8 +10,7 @@ use crate::units::amount;
 
 /// How a cell fared with one state.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct Reach {
+pub(crate) struct Reach {
     /// How many scenes reached it, whatever they were after. A run without scenes counts as one.
     pub reached: u64,
     /// How many scenes were after it.

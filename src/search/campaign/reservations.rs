@@ -18,7 +18,7 @@ pub(super) struct Reservation {
 
 impl Reservation {
     /// Returns those of all cells, each with its cell's name if there are several.
-    pub fn all(summary: &Summary) -> Vec<Self> {
+    pub(crate) fn all(summary: &Summary) -> Vec<Self> {
         let cells = summary.by_cell().into_iter();
         let all = cells.flat_map(|(cell, runs)| {
             Reservation::of_runs(&runs)
@@ -47,7 +47,7 @@ impl Reservation {
         })
     }
 
-    pub fn of_runs(runs: &[&RunSummary]) -> Vec<Self> {
+    pub(crate) fn of_runs(runs: &[&RunSummary]) -> Vec<Self> {
         let mut obligations = BTreeMap::new();
         for account in runs.iter().flat_map(|run| &run.obligations) {
             obligations

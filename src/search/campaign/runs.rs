@@ -114,13 +114,13 @@ impl Job {
 
 impl Campaign {
     /// Prepares a new campaign of one cell, with the seed of its plan.
-    pub fn of_cell(cell: Cell, runs_max: u64, rules: Rules) -> Self {
+    pub(crate) fn of_cell(cell: Cell, runs_max: u64, rules: Rules) -> Self {
         let summary = Summary::new(cell.plan.seed, runs_max, vec![cell.summary.clone()]);
         Campaign::new(vec![cell], rules, summary)
     }
 
     /// Prepares to make the runs that `summary` lacks.
-    pub fn new(mut cells: Vec<Cell>, rules: Rules, summary: Summary) -> Self {
+    pub(crate) fn new(mut cells: Vec<Cell>, rules: Rules, summary: Summary) -> Self {
         let runs_per_cell = summary.runs_asked / cells.len().max(1) as u64;
         let (left_ms, mut urgent) = (rules.time_ms.saturating_sub(summary.elapsed_ms), Vec::new());
         for (place, cell) in cells.iter_mut().enumerate() {
@@ -176,7 +176,7 @@ impl Campaign {
     }
 
     /// Runs to the end. A run that cannot begin ends the campaign, and its error is returned too.
-    pub fn run(
+    pub(crate) fn run(
         mut self,
         folder: &Path,
         interrupt: &Interrupt,
@@ -304,7 +304,7 @@ impl Campaign {
     }
 
     /// Returns the next run or replay, or `None` if none is due now.
-    pub fn next_job(&mut self) -> Option<Job> {
+    pub(crate) fn next_job(&mut self) -> Option<Job> {
         if self.error.is_some() || self.has_failed_fast() {
             return None;
         }
@@ -372,7 +372,7 @@ impl Campaign {
     }
 
     /// Adds a run to the summary, and learns from it.
-    pub fn record(
+    pub(crate) fn record(
         &mut self,
         job: &Job,
         mut finished: Finished,
@@ -540,7 +540,7 @@ impl Campaign {
     }
 
     /// Completes the summary. A campaign that was stopped can be resumed.
-    pub fn finish(mut self, is_stopped: bool) -> (Summary, Option<CampaignError>) {
+    pub(crate) fn finish(mut self, is_stopped: bool) -> (Summary, Option<CampaignError>) {
         let summary = &mut self.summary;
         summary.unfinished = is_stopped;
         if summary.runs.is_empty() && !self.abandoned.is_empty() {

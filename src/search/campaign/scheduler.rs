@@ -49,7 +49,11 @@ struct Account {
 
 impl StrideScheduler {
     /// Returns these strategies, the one that is most due first.
-    pub fn rank(&mut self, shares: &[(Strategy, f64)], stream: &mut Stream) -> Vec<Strategy> {
+    pub(crate) fn rank(
+        &mut self,
+        shares: &[(Strategy, f64)],
+        stream: &mut Stream,
+    ) -> Vec<Strategy> {
         let unit_s = self.unit_s.unwrap_or(1.0);
         let mut ranked = Vec::from_iter(shares.iter().map(|&(strategy, share)| {
             let offset = stream.below(1_000) as f64 / 1e3 / (share * share.max(1.0));
@@ -66,7 +70,7 @@ impl StrideScheduler {
     }
 
     /// Charges a run's planned time, since it may be another shard's, and others begin before it ends.
-    pub fn book(&mut self, strategy: Strategy, plan: &Plan) {
+    pub(crate) fn book(&mut self, strategy: Strategy, plan: &Plan) {
         self.open.insert(plan.seed, strategy);
         self.unit_s = Some(planned_s(plan).min(self.unit_s.unwrap_or(f64::MAX)));
         for at in 0..plan.scenes().len().max(1) {
@@ -77,7 +81,7 @@ impl StrideScheduler {
     }
 
     /// Corrects that by the milliseconds that its scenes took, and for boots that never began.
-    pub fn settle(
+    pub(crate) fn settle(
         &mut self,
         plan: &Plan,
         scenes: impl Iterator<Item = (Scene, u64)>,

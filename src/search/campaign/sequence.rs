@@ -36,7 +36,7 @@ pub(super) struct Turn {
 }
 
 impl Sequence {
-    pub fn new(seed: u64, runs_max: u64) -> Self {
+    pub(crate) fn new(seed: u64, runs_max: u64) -> Self {
         Sequence {
             number: 0,
             runs_max,
@@ -49,22 +49,22 @@ impl Sequence {
     }
 
     /// Returns whether a run of this cell was due and did not fit the time.
-    pub fn is_closed(&self, cell: usize) -> bool {
+    pub(crate) fn is_closed(&self, cell: usize) -> bool {
         self.closed.contains(&cell)
     }
 
     /// Gives a cell no further runs. Returns whether it had any until now.
-    pub fn refuse(&mut self, cell: usize) -> bool {
+    pub(crate) fn refuse(&mut self, cell: usize) -> bool {
         self.refused.insert(cell)
     }
 
     /// Returns whether fewer runs were drawn than were asked for.
-    pub fn has_more(&self) -> bool {
+    pub(crate) fn has_more(&self) -> bool {
         self.number < self.runs_max
     }
 
     /// Returns the next run whose workload fits into `left_ms`, unless it awaits a measurement.
-    pub fn next(&mut self, cells: &mut [Cell], left_ms: u64) -> Option<Turn> {
+    pub(crate) fn next(&mut self, cells: &mut [Cell], left_ms: u64) -> Option<Turn> {
         while self.number < self.runs_max && self.closed.union(&self.refused).count() < cells.len()
         {
             if self.round.is_empty() {

@@ -23,14 +23,14 @@ const COUNT_MAX: u64 = 10_000;
 /// Every `count`-th run of a campaign, from run number `index`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
-pub struct Shard {
+pub(crate) struct Shard {
     pub(crate) index: u64,
     pub(crate) count: u64,
 }
 
 impl Shard {
     /// Returns whether the run with this number, from 1, belongs to the shard.
-    pub fn owns(self, number: u64) -> bool {
+    pub(crate) fn owns(self, number: u64) -> bool {
         number % self.count == self.index % self.count
     }
 

@@ -22,7 +22,7 @@ pub(super) struct Row {
 
 impl Row {
     /// Returns none for a campaign of an earlier release, whose runs do not tell.
-    pub fn all(summary: &Summary) -> Vec<Row> {
+    pub(crate) fn all(summary: &Summary) -> Vec<Row> {
         if summary.runs.iter().all(|run| run.stages.is_empty()) {
             return Vec::new();
         }
@@ -72,7 +72,7 @@ impl Row {
     }
 
     /// Returns its text under each column of [`HEADER`].
-    pub fn cells(&self) -> [String; 3] {
+    pub(crate) fn cells(&self) -> [String; 3] {
         let passed = match self.runs {
             0 => "-".to_owned(),
             runs => format!("{} of {runs}", self.passed),

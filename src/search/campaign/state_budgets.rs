@@ -27,7 +27,7 @@ enum StateBudget {
 }
 
 impl StateBudgets {
-    pub fn reach(&mut self, state: State, patience: u64) {
+    pub(crate) fn reach(&mut self, state: State, patience: u64) {
         let patience = match self.0.get(&state) {
             Some(StateBudget::Reached { patience: enough }) => patience.min(*enough),
             _ => patience,
@@ -36,7 +36,7 @@ impl StateBudgets {
     }
 
     /// Counts a scene that missed a state. Runs overlap, so it may have had an earlier patience.
-    pub fn miss(&mut self, state: State, had: u64) {
+    pub(crate) fn miss(&mut self, state: State, had: u64) {
         let trying = |patience, misses| StateBudget::Trying { patience, misses };
         let budget = self.0.entry(state).or_insert(trying(1, 0));
         if let StateBudget::Trying { patience, misses } = *budget
@@ -50,7 +50,7 @@ impl StateBudgets {
         }
     }
 
-    pub fn patience(&self, state: State) -> u64 {
+    pub(crate) fn patience(&self, state: State) -> u64 {
         match self.0.get(&state) {
             Some(StateBudget::Trying { patience, .. } | StateBudget::Reached { patience }) => {
                 *patience
@@ -59,7 +59,7 @@ impl StateBudgets {
         }
     }
 
-    pub fn has_given_up(&self, state: State) -> bool {
+    pub(crate) fn has_given_up(&self, state: State) -> bool {
         matches!(self.0.get(&state), Some(StateBudget::GivenUp))
     }
 }

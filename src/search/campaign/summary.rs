@@ -24,7 +24,7 @@ const VERSION: u32 = 1;
 
 /// The result of a campaign, of one shard, or of a merge.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-pub struct Summary {
+pub(crate) struct Summary {
     /// The version of this format.
     #[serde(default)]
     pub version: u32,
@@ -111,8 +111,7 @@ pub struct Summary {
 
 /// What a cell tests.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct CellSummary {
+pub(crate) struct CellSummary {
     /// A name that is the same on every machine.
     pub name: String,
     /// The system's name.
@@ -145,8 +144,7 @@ impl CellSummary {
 
 /// A campaign in a merge.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct Part {
+pub(crate) struct Part {
     /// Its shard, if it is one.
     pub shard: Option<Shard>,
     /// Its seed.

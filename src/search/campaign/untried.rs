@@ -14,8 +14,7 @@ pub(super) const THIN_PERCENT: u64 = 50;
 
 /// What no run of a cell reached.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct Untried {
+pub(crate) struct Untried {
     /// The scenarios that were not played.
     pub scenarios: BTreeSet<String>,
     /// The kinds of faults that never took effect.

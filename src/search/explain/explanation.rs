@@ -74,7 +74,7 @@ pub(crate) struct Experiment {
 
 impl Experiment {
     /// Runs a control again, until it passes. Returns its runs if it now fails more often than chance explains.
-    pub fn refutation(&self, plan: &Plan, trials: &mut impl Trials) -> Option<Rate> {
+    pub(crate) fn refutation(&self, plan: &Plan, trials: &mut impl Trials) -> Option<Rate> {
         let mut rate = Rate::default();
         while rate.runs < RUNS_MIN || rate.chance_of(self.rate) > CHANCE_MAX {
             let (_, Shown::Failure(_)) = trials.next(&[plan], Until::End)? else {
@@ -149,7 +149,7 @@ pub(crate) enum Need {
 }
 
 impl Need {
-    pub fn of_plan(plan: &Plan) -> BTreeSet<Need> {
+    pub(crate) fn of_plan(plan: &Plan) -> BTreeSet<Need> {
         plan.schedule
             .faults
             .iter()
@@ -159,7 +159,7 @@ impl Need {
     }
 
     /// Returns those of the crashes that a plan's images stand for.
-    pub fn of_images(plan: &Plan) -> impl Iterator<Item = Need> {
+    pub(crate) fn of_images(plan: &Plan) -> impl Iterator<Item = Need> {
         let windows = plan.images.iter().flat_map(|images| &images.windows);
         windows.flat_map(|window| {
             let own = (window.crash != ImageCrash::Kill).then_some(Need::PowerLoss);
@@ -167,7 +167,7 @@ impl Need {
         })
     }
 
-    pub fn of(action: &Action) -> impl Iterator<Item = Need> {
+    pub(crate) fn of(action: &Action) -> impl Iterator<Item = Need> {
         let own = match action.kind() {
             _ if matches!(action, Action::CrashPoint(point) if point.crash == CrashKind::Kill) => {
                 None
@@ -186,17 +186,17 @@ impl Need {
 
 impl Explanation {
     /// Returns whether one failure has shown without something that the other needs.
-    pub fn contradicts(&self, other: &Explanation) -> bool {
+    pub(crate) fn contradicts(&self, other: &Explanation) -> bool {
         !self.needs.is_subset(&other.has) || !other.needs.is_subset(&self.has)
     }
 
     /// Orders two explanations of one failure. A plan that has hardly been measured cannot show a fix.
-    pub fn merit(&self) -> Merit {
+    pub(crate) fn merit(&self) -> Merit {
         self.merit_with(self.rate.failed)
     }
 
     /// Like `merit`, for a plan that has by now failed so many of the runs that measure it.
-    pub fn merit_with(&self, failed: u64) -> Merit {
+    pub(crate) fn merit_with(&self, failed: u64) -> Merit {
         Merit {
             has_failed_again: failed > 1,
             is_complete: self.complete,
@@ -207,7 +207,7 @@ impl Explanation {
     }
 
     /// Returns the operations without which the failure was gone.
-    pub fn needed_operations(&self) -> impl Iterator<Item = &String> {
+    pub(crate) fn needed_operations(&self) -> impl Iterator<Item = &String> {
         self.experiments
             .iter()
             .filter_map(|tried| match &tried.change {
@@ -219,7 +219,7 @@ impl Explanation {
     }
 
     /// Returns whether the experiments have shown that the failure needs this operation, or that it does not.
-    pub fn has_decided(&self, name: &str) -> bool {
+    pub(crate) fn has_decided(&self, name: &str) -> bool {
         self.experiments.iter().any(|tried| {
             matches!(tried.effect, Effect::Gone | Effect::Remains)
                 && matches!(&tried.change, Change::WithoutOperation { operation } if operation == name)
@@ -308,7 +308,7 @@ impl Explanation {
     }
 
     /// Describes a control, as in `without (2)`.
-    pub fn how(&self, change: &Change) -> String {
+    pub(crate) fn how(&self, change: &Change) -> String {
         match change {
             Change::NoFaults => "without faults".to_owned(),
             Change::WithoutOperation { operation } => format!("without the operation {operation}"),

@@ -20,7 +20,7 @@ pub(super) struct Aim {
 }
 
 impl Aim {
-    pub fn of(action: &Action) -> Self {
+    pub(crate) fn of(action: &Action) -> Self {
         histories::from_value(&histories::to_value(action)).unwrap_or_default()
     }
 }

@@ -21,7 +21,7 @@ pub(super) struct Timeline {
 }
 
 impl Timeline {
-    pub fn new(history: &History, election_ms: u64, start_ms: u64) -> Self {
+    pub(crate) fn new(history: &History, election_ms: u64, start_ms: u64) -> Self {
         let (roles, mut events) = (Roles::of(history), history.events.iter());
         let first = events.find(|event| matches!(event.process, Process::Client(_)));
         let faults = history.faults().into_iter();
@@ -38,7 +38,7 @@ impl Timeline {
     }
 
     /// Returns when a fault first took the cluster where the plan's nodes could not start again as they are.
-    pub fn end_ns(&self) -> u64 {
+    pub(crate) fn end_ns(&self) -> u64 {
         let lasting = self.faults.iter().filter(|(kind, _)| {
             kind.loses_synced_data()
                 || kind.damage_lasts()
@@ -51,7 +51,7 @@ impl Timeline {
     }
 
     /// Returns the nodes on which a fault was in force.
-    pub fn disturbed(&self, at_ns: u64) -> impl Iterator<Item = &Name> {
+    pub(crate) fn disturbed(&self, at_ns: u64) -> impl Iterator<Item = &Name> {
         let in_force = self.faults.iter().filter(move |(kind, fault)| {
             *kind != Kind::Command && is_in_force(fault, at_ns + LAG_NS)
         });
@@ -59,7 +59,7 @@ impl Timeline {
     }
 
     /// Returns whether the node had just returned to a cluster that lacked another one, and still did.
-    pub fn is_relieving(&self, node: &str, at_ns: u64) -> bool {
+    pub(crate) fn is_relieving(&self, node: &str, at_ns: u64) -> bool {
         let faults = self
             .faults
             .iter()
@@ -81,7 +81,7 @@ impl Timeline {
         })
     }
 
-    pub fn activity(&self, node: &str, at_ns: u64) -> Activity {
+    pub(crate) fn activity(&self, node: &str, at_ns: u64) -> Activity {
         if at_ns < self.first_operation_ns {
             return Activity::FirstStart;
         }

@@ -61,7 +61,7 @@ pub(super) struct Pool {
 }
 
 impl Pool {
-    pub fn new(seed: u64, earlier: &Booted) -> Self {
+    pub(crate) fn new(seed: u64, earlier: &Booted) -> Self {
         let turns = [&earlier.served, &earlier.alone].map(|booted| {
             booted
                 .kinds
@@ -80,7 +80,7 @@ impl Pool {
 
     /// Adds the images of a run. If that was booted on `parent`, only those of the same node are added.
     /// Returns the controls: images of kills at quiet moments, which any system should survive.
-    pub fn add(
+    pub(crate) fn add(
         &mut self,
         run: &Outcome,
         parent: Option<&Image>,
@@ -168,7 +168,7 @@ impl Pool {
 
     /// Takes an image of the classes that have had the fewest turns: kinds of operations first, then
     /// shapes and activities. Passes over those that would only fail like an earlier one.
-    pub fn take(&mut self, is_alone: bool, known: &Booted) -> Option<Image> {
+    pub(crate) fn take(&mut self, is_alone: bool, known: &Booted) -> Option<Image> {
         let way = usize::from(is_alone);
         let wants_relieving = !is_alone && self.stream.chance(1, RELIEVING_ONE_IN);
         let wants_reordered = self.stream.chance(1, REORDERED_ONE_IN);
@@ -212,7 +212,7 @@ impl Pool {
     }
 
     /// Takes this image to be booted with clients. Returns `false` if it has been already.
-    pub fn claim(&mut self, image: &Image) -> bool {
+    pub(crate) fn claim(&mut self, image: &Image) -> bool {
         let mut open = self
             .candidates
             .iter_mut()
@@ -226,7 +226,7 @@ impl Pool {
 
     /// Takes the image that is most like one of a plan's windows, the later window first. After a fix
     /// the very same may not exist.
-    pub fn take_like(&mut self, windows: &[Window]) -> Option<Image> {
+    pub(crate) fn take_like(&mut self, windows: &[Window]) -> Option<Image> {
         // A window without a reordering never gets one.
         let fits = |candidate: &Candidate, depth: usize| {
             candidate.image.depth() == depth

@@ -63,19 +63,19 @@ pub(super) struct Image {
 }
 
 impl Image {
-    pub fn node(&self) -> &Name {
+    pub(crate) fn node(&self) -> &Name {
         &self.source.surveys[self.node].0
     }
 
-    pub fn steps(&self) -> &[Step] {
+    pub(crate) fn steps(&self) -> &[Step] {
         &self.source.surveys[self.node].1.steps
     }
 
-    pub fn unsynced(&self) -> &BTreeSet<String> {
+    pub(crate) fn unsynced(&self) -> &BTreeSet<String> {
         &self.steps()[self.step].unsynced
     }
 
-    pub fn crash(&self) -> Crash {
+    pub(crate) fn crash(&self) -> Crash {
         match self.window.crash {
             ImageCrash::Kill => Crash::Kill,
             ImageCrash::PowerLoss => Crash::PowerLoss,
@@ -84,21 +84,21 @@ impl Image {
     }
 
     /// Returns what a reordering loses.
-    pub fn selection(&self) -> Option<Selection> {
+    pub(crate) fn selection(&self) -> Option<Selection> {
         let seed = self.source.seed ^ self.instant_ns;
         let drawn = |pattern| Selection::drawn(pattern, seed, self.window.lost);
         self.lost.clone().or(self.window.reorder.map(drawn))
     }
 
     /// Returns the changes that its reordering takes from the disk.
-    pub fn lost_changes(&self) -> Option<Selection> {
+    pub(crate) fn lost_changes(&self) -> Option<Selection> {
         let log = recording_in(&self.source.folder, self.node());
         let scratch = log.with_extension(format!("drawn-{:?}", std::thread::current().id()));
         images::draw(&log, self.instant_ns, &self.selection()?, &scratch).ok()
     }
 
     /// Returns the image of another crash at the same instant.
-    pub fn with(&self, crash: ImageCrash, reorder: Option<Reordering>) -> Image {
+    pub(crate) fn with(&self, crash: ImageCrash, reorder: Option<Reordering>) -> Image {
         let mut image = self.clone();
         (image.window.crash, image.window.reorder) = (crash, reorder);
         (image.window.lost, image.lost) = (None, None);
@@ -106,7 +106,7 @@ impl Image {
     }
 
     /// Returns the image of the same crash after an earlier step.
-    pub fn at(&self, step: usize) -> Image {
+    pub(crate) fn at(&self, step: usize) -> Image {
         let shape = checksum(&self.steps()[step].shape);
         let mut killed = (self.source).kill_image(self.node, step, shape, self.instant_ns);
         killed.window.alone = self.window.alone;
@@ -114,7 +114,7 @@ impl Image {
     }
 
     /// Returns the other nodes, the stalest first. It can repair the least.
-    pub fn peers(&self) -> Vec<&Name> {
+    pub(crate) fn peers(&self) -> Vec<&Name> {
         let others = self
             .source
             .surveys
@@ -142,17 +142,17 @@ impl Image {
         others.into_iter().map(|(name, _)| name).collect()
     }
 
-    pub fn depth(&self) -> usize {
+    pub(crate) fn depth(&self) -> usize {
         self.source.windows.len()
     }
 
-    pub fn kind(&self) -> u32 {
+    pub(crate) fn kind(&self) -> u32 {
         checksum(&self.window.after)
     }
 
     /// Returns its classes by kind, by shape, and by kind and activity. Only the first tells the
     /// patterns of reordering apart.
-    pub fn classes(&self) -> [u32; 3] {
+    pub(crate) fn classes(&self) -> [u32; 3] {
         let Window {
             after,
             shape,
@@ -176,7 +176,7 @@ impl Image {
     }
 
     /// Returns the class of the images that tend to fail together.
-    pub fn failure_class(&self) -> u32 {
+    pub(crate) fn failure_class(&self) -> u32 {
         match self.window.reorder {
             None => self.classes()[0],
             Some(_) => checksum(&(self.depth(), REORDERED, &self.window.after)),
@@ -184,7 +184,7 @@ impl Image {
     }
 
     /// Returns whether it would only fail like an earlier one. `class` is its [`Image::failure_class`], which is slow to compute.
-    pub fn would_fail_alike(&self, class: u32, known: &Booted) -> bool {
+    pub(crate) fn would_fail_alike(&self, class: u32, known: &Booted) -> bool {
         let lacks_the_same = |files: &BTreeSet<String>| {
             self.window.crash != ImageCrash::Kill && files.is_subset(self.unsynced())
         };
@@ -193,7 +193,7 @@ impl Image {
             || known.missing_syncs.iter().any(lacks_the_same)
     }
 
-    pub fn count_in(&self, classes: &mut Classes) {
+    pub(crate) fn count_in(&self, classes: &mut Classes) {
         classes.images += 1;
         classes.kinds.insert(self.kind());
         classes.classes.extend(self.classes());
@@ -219,7 +219,7 @@ pub(super) fn surveys(run: &Outcome) -> Result<Vec<(Name, Survey)>> {
 impl Source {
     /// Returns the time of the recordings up to which all nodes and the history are known. `history_ns`
     /// is the latest that the history allows.
-    pub fn end_ns(
+    pub(crate) fn end_ns(
         &self,
         history: &History,
         mut history_ns: u64,
@@ -253,7 +253,7 @@ impl Source {
     /// Returns an image for each operation and each crash that makes a difference there.
     ///
     /// The crash comes as late as the files allow, so that all that was acknowledged meanwhile counts.
-    pub fn images(self: &Arc<Self>, plan: &Plan, end_ns: u64) -> Vec<Image> {
+    pub(crate) fn images(self: &Arc<Self>, plan: &Plan, end_ns: u64) -> Vec<Image> {
         let (mut images, mut shapes) = (Vec::new(), HashMap::new());
         let (crashes, may_reorder) = (plan.image_crashes(), plan.why_no_reordering().is_none());
         for (node, (_, Survey { steps, .. })) in self.surveys.iter().enumerate() {

@@ -110,12 +110,12 @@ pub(super) struct Trials<'a> {
 }
 
 impl Trials<'_> {
-    pub fn is_stopped(&self) -> bool {
+    pub(crate) fn is_stopped(&self) -> bool {
         self.interrupt.asked() || self.recorded.folder.path().join(STOP_FILE).exists()
     }
 
     /// Returns whether images are booted in this company, as far as is known.
-    pub fn allows(&self, company: Company) -> bool {
+    pub(crate) fn allows(&self, company: Company) -> bool {
         let plan = &self.recorded.plan;
         let elects = || {
             let definition = plan.system.definition();
@@ -143,12 +143,12 @@ impl Trials<'_> {
     }
 
     /// Boots a control before a failure needs it. There may be no time left then.
-    pub fn control(&self, image: &Image) -> Shown {
+    pub(crate) fn control(&self, image: &Image) -> Shown {
         self.objection(self.company_of(image));
         Shown::Control
     }
 
-    pub fn alone(&self, image: &Image) -> Result<Shown> {
+    pub(crate) fn alone(&self, image: &Image) -> Result<Shown> {
         let attempt = self.boot(image, Company::Alone)?;
         Ok(match attempt.is(has_stayed_up) {
             _ if self.is_stopped() => STOPPED,
@@ -159,7 +159,7 @@ impl Trials<'_> {
 
     /// # Errors
     /// Fails if no image of this system can be judged.
-    pub fn with_clients(&self, mut image: Image, is_recorded: bool) -> Result<Shown> {
+    pub(crate) fn with_clients(&self, mut image: Image, is_recorded: bool) -> Result<Shown> {
         // A node that is no member yet may give up alone.
         let is_forming = image.window.activity == Activity::FirstStart;
         image.window.alone =

@@ -6,7 +6,7 @@ use super::Behaviour;
 
 impl Behaviour {
     /// Returns it as JSON, with further fields.
-    pub fn with_fields<const N: usize>(&self, fields: [(&str, Json); N]) -> Json {
+    pub(crate) fn with_fields<const N: usize>(&self, fields: [(&str, Json); N]) -> Json {
         let mut all = json!(self);
         fields
             .into_iter()
@@ -16,7 +16,7 @@ impl Behaviour {
 }
 
 /// Renders the list of behaviours as text.
-pub fn render_list(behaviours: &[&Behaviour]) -> String {
+pub(crate) fn render_list(behaviours: &[&Behaviour]) -> String {
     let mut text = String::new();
     for known in behaviours {
         text += &format!(

@@ -76,7 +76,7 @@ impl Source {
 impl Package {
     /// Returns the package that these options name, or `None` if the system definition picks the
     /// program.
-    pub fn of(options: &str) -> Option<&'static Self> {
+    pub(crate) fn of(options: &str) -> Option<&'static Self> {
         let mut words = options.split_whitespace();
         words.find_map(|word| {
             let (name, _) = word.strip_prefix(CACHE)?.split_once('/')?;
@@ -85,7 +85,7 @@ impl Package {
     }
 
     /// Returns the program that these options name, if it exists.
-    pub fn program(&self, options: &str) -> Option<PathBuf> {
+    pub(crate) fn program(&self, options: &str) -> Option<PathBuf> {
         let folder = format!("{CACHE}{}/", self.name);
         let path = match self.source {
             Source::ThirdParty { program } => folder + program,
@@ -98,7 +98,7 @@ impl Package {
     }
 
     /// Returns the package that runs use: this one, unless only its copy is in the cache.
-    pub fn in_use(&self, options: &str) -> &Self {
+    pub(crate) fn in_use(&self, options: &str) -> &Self {
         let is_cached = |package: &Self| package.program(options).is_some();
         self.copy
             .filter(|copy| !is_cached(self) && is_cached(copy))
@@ -106,7 +106,7 @@ impl Package {
     }
 
     /// Returns the package to fetch: this one, unless only its copy can be had here.
-    pub fn to_fetch(&self, options: &str) -> &Self {
+    pub(crate) fn to_fetch(&self, options: &str) -> &Self {
         let can_be_had = |package: &Self| {
             package.program(options).is_some() || package.source.client().is_some()
         };
@@ -116,7 +116,7 @@ impl Package {
     }
 
     /// Says who made the program, unless conda-forge did.
-    pub fn origin(&self) -> Option<String> {
+    pub(crate) fn origin(&self) -> Option<String> {
         match self.source {
             Source::CondaForge => None,
             Source::Makers { module } => Some(format!("built with Go from its makers' {module}")),
@@ -132,7 +132,7 @@ impl Package {
     ///
     /// # Errors
     /// Fails if no client is installed, the client fails, or the checksum does not match.
-    pub fn fetch(&self) -> Result<()> {
+    pub(crate) fn fetch(&self) -> Result<()> {
         let (name, here) = (self.name, std::env::consts::ARCH);
         if here != ARCHITECTURE && !matches!(self.source, Source::Makers { .. }) {
             let error = Error::failed(format!(

@@ -16,7 +16,7 @@ const TABLE: &str = include_str!("table.toml");
 /// The table of known behaviours.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Table {
+pub(crate) struct Table {
     /// The explicit fault schedules.
     pub schedules: Vec<NamedSchedule>,
     /// The behaviours.
@@ -26,7 +26,7 @@ pub struct Table {
 /// An explicit fault schedule that behaviours can share.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct NamedSchedule {
+pub(crate) struct NamedSchedule {
     /// The name by which behaviours refer to it.
     pub name: String,
     /// `[[schedule]]` tables.
@@ -36,7 +36,7 @@ pub struct NamedSchedule {
 /// A behaviour of a real system and the recipe that reproduces it.
 #[derive(Debug, Clone, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
-pub struct Behaviour {
+pub(crate) struct Behaviour {
     /// Its name.
     pub name: String,
     /// The affected system. It is built in unless `here` is set.
@@ -79,7 +79,7 @@ pub struct Behaviour {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, Serialize, strum::IntoStaticStr)]
 #[serde(rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case")]
-pub enum Expect {
+pub(crate) enum Expect {
     /// A control: every run is valid.
     Valid,
     /// A control: the counters in `none` stay zero in every run. Other findings are allowed.
@@ -90,7 +90,7 @@ pub enum Expect {
 
 impl Expect {
     /// Returns the display name.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         self.into()
     }
 }
@@ -100,7 +100,7 @@ impl Table {
     ///
     /// # Errors
     /// Fails only if the embedded table is malformed, which a test rules out.
-    pub fn builtin() -> Result<Self, PlanError> {
+    pub(crate) fn builtin() -> Result<Self, PlanError> {
         parse::toml(TABLE)
     }
 
@@ -108,7 +108,7 @@ impl Table {
     ///
     /// # Errors
     /// Fails if the name is unknown.
-    pub fn by_name(&self, name: &str) -> Result<&Behaviour, PlanError> {
+    pub(crate) fn by_name(&self, name: &str) -> Result<&Behaviour, PlanError> {
         let found = self.behaviours.iter().find(|known| known.name == name);
         found.ok_or_else(|| {
             let names = self.behaviours.iter().map(|known| &*known.name);
@@ -125,7 +125,7 @@ impl Table {
 impl Behaviour {
     /// Returns installation instructions, from the system definition or for the affected version's
     /// package.
-    pub fn install(&self) -> String {
+    pub(crate) fn install(&self) -> String {
         let origin = self
             .origin()
             .map(|origin| format!(" ({origin})"))
@@ -208,7 +208,7 @@ impl Behaviour {
     }
 
     /// Returns the options for `whitewater run`.
-    pub fn run_options(&self) -> String {
+    pub(crate) fn run_options(&self) -> String {
         format!("--system {} {}", self.system_option(), self.options)
     }
 }

@@ -42,7 +42,7 @@ pub(crate) struct Demand {
 }
 
 impl Demand {
-    pub fn of(plan: &Plan) -> Self {
+    pub(crate) fn of(plan: &Plan) -> Self {
         const FULL_RATE: u64 = 5_000;
         match plan.workload.rate_per_s {
             0 => Demand::at_rate(plan, FULL_RATE),
@@ -51,13 +51,13 @@ impl Demand {
     }
 
     /// Returns the cost of a run on the plan's crash images, which makes few operations.
-    pub fn of_boot(plan: &Plan) -> Self {
+    pub(crate) fn of_boot(plan: &Plan) -> Self {
         Demand::at_rate(plan, 0)
     }
 
     /// Returns the processors that it takes on a typical system. A run that wants more than half of
     /// one slows down beside others.
-    pub fn processors(&self) -> f64 {
+    pub(crate) fn processors(&self) -> f64 {
         (self.typical as f64 / 1e3).min(0.5)
     }
 
@@ -134,7 +134,7 @@ pub(crate) struct Admission {
 }
 
 impl Admission {
-    pub fn new(processors: u64) -> Self {
+    pub(crate) fn new(processors: u64) -> Self {
         Admission {
             processors,
             fair_percent: FAIR_PERCENT,
@@ -142,12 +142,12 @@ impl Admission {
         }
     }
 
-    pub fn reserve_for_boots(&mut self) {
+    pub(crate) fn reserve_for_boots(&mut self) {
         self.fair_percent = BOOTS_FAIR_PERCENT;
     }
 
     /// Returns whether a run may start now. One run always may.
-    pub fn admits(&self, demand: &Demand) -> bool {
+    pub(crate) fn admits(&self, demand: &Demand) -> bool {
         let booked = self.runs.values().map(|run| run.booked(self.run_max()));
         self.runs.is_empty()
             || self.starts > 0
@@ -158,7 +158,7 @@ impl Admission {
                 && booked.sum::<u64>() + self.estimate(demand) <= self.size()
     }
 
-    pub fn begin(&mut self, number: u64, demand: Demand) {
+    pub(crate) fn begin(&mut self, number: u64, demand: Demand) {
         self.starts = self.starts.saturating_sub(1);
         let run = Run {
             estimate: self.estimate(&demand),
@@ -171,20 +171,20 @@ impl Admission {
     }
 
     /// Notes that a run's cluster has started. Returns the milliseconds of processor time that this took.
-    pub fn ready(&mut self, number: u64) -> Option<u64> {
+    pub(crate) fn ready(&mut self, number: u64) -> Option<u64> {
         let run = self.runs.get_mut(&number)?;
         run.is_ready = true;
         Some(run.processor_ms)
     }
 
-    pub fn end(&mut self, number: u64) {
+    pub(crate) fn end(&mut self, number: u64) {
         self.ended.extend(self.runs.remove(&number));
         if self.ended.len() > REMEMBERED_MAX {
             self.ended.pop_front();
         }
     }
 
-    pub fn observe(&mut self, reading: Reading, usage_of: impl Fn(u64) -> Usage) {
+    pub(crate) fn observe(&mut self, reading: Reading, usage_of: impl Fn(u64) -> Usage) {
         let mut own_ms = 0;
         for (number, run) in &mut self.runs {
             let usage = usage_of(*number);

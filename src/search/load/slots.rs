@@ -25,7 +25,7 @@ struct Search {
 }
 
 impl Slots {
-    pub fn new(most: u64, now: Instant) -> Self {
+    pub(crate) fn new(most: u64, now: Instant) -> Self {
         Slots {
             searches: BTreeMap::new(),
             most,
@@ -35,23 +35,23 @@ impl Slots {
     }
 
     /// Returns the number of a new search. It counts as waiting while it prepares its first run.
-    pub fn join(&mut self, now: Instant) -> u64 {
+    pub(crate) fn join(&mut self, now: Instant) -> u64 {
         self.settle(now);
         let search = self.searches.keys().last().map_or(0, |last| last + 1);
         self.set_waiting(search, true);
         search
     }
 
-    pub fn leave(&mut self, search: u64) {
+    pub(crate) fn leave(&mut self, search: u64) {
         self.searches.remove(&search);
     }
 
-    pub fn set_waiting(&mut self, search: u64, is_waiting: bool) {
+    pub(crate) fn set_waiting(&mut self, search: u64, is_waiting: bool) {
         self.searches.entry(search).or_default().is_waiting = is_waiting;
     }
 
     /// Returns the other searches that wait for a slot.
-    pub fn rivals(&self, search: u64) -> impl Iterator<Item = u64> {
+    pub(crate) fn rivals(&self, search: u64) -> impl Iterator<Item = u64> {
         let waiting = self.searches.iter().filter(|(_, other)| other.is_waiting);
         waiting
             .map(|(other, _)| *other)
@@ -59,7 +59,7 @@ impl Slots {
     }
 
     /// Returns whether a slot is free, and no search that waits has fewer. Equals take turns.
-    pub fn is_turn_of(&self, search: u64) -> bool {
+    pub(crate) fn is_turn_of(&self, search: u64) -> bool {
         let rank = |search: u64| {
             let Search {
                 under_way,
@@ -76,7 +76,7 @@ impl Slots {
     }
 
     /// Returns the number of the run, from 1.
-    pub fn take(&mut self, search: u64, now: Instant) -> u64 {
+    pub(crate) fn take(&mut self, search: u64, now: Instant) -> u64 {
         self.settle(now);
         self.started += 1;
         let search = self.searches.entry(search).or_default();
@@ -84,13 +84,13 @@ impl Slots {
         self.started
     }
 
-    pub fn give_back(&mut self, search: u64, now: Instant) {
+    pub(crate) fn give_back(&mut self, search: u64, now: Instant) {
         self.settle(now);
         self.searches.entry(search).or_default().under_way -= 1;
     }
 
     /// Returns how much of a search's time has gone to others. Each moment is divided among the runs under way.
-    pub fn lent(&mut self, search: u64, now: Instant) -> Duration {
+    pub(crate) fn lent(&mut self, search: u64, now: Instant) -> Duration {
         self.settle(now);
         self.searches[&search].lent
     }

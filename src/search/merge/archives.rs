@@ -34,7 +34,7 @@ impl Default for Allowance {
 
 impl Allowance {
     /// Adds the share of an archive that was not itself unpacked.
-    pub fn add(&mut self, archive_bytes: u64) {
+    pub(crate) fn add(&mut self, archive_bytes: u64) {
         self.0 = self
             .0
             .saturating_add(archive_bytes.saturating_mul(GROWTH_MAX));
@@ -92,7 +92,7 @@ pub(super) enum Kind {
 }
 
 impl Kind {
-    pub fn of(path: &Path) -> Option<Self> {
+    pub(crate) fn of(path: &Path) -> Option<Self> {
         let name = path.file_name()?.to_string_lossy().to_lowercase();
         let ends = [
             (".tar", Kind::Tar),
@@ -106,7 +106,7 @@ impl Kind {
     }
 
     /// Recognises an archive whose name does not tell.
-    pub fn of_content(start: &[u8]) -> Option<Self> {
+    pub(crate) fn of_content(start: &[u8]) -> Option<Self> {
         let is_tar = |start: &[u8]| start.get(257..262) == Some(b"ustar");
         let mut unpacked = [0; 262];
         if flate2::bufread::GzDecoder::new(start)
@@ -121,7 +121,7 @@ impl Kind {
         }
     }
 
-    pub fn unpack(
+    pub(crate) fn unpack(
         self,
         archive: &Path,
         folder: &Path,

@@ -27,16 +27,16 @@ mod without {
 
     use super::Result;
 
-    pub fn validate(_: &str) -> Result<()> {
+    pub(crate) fn validate(_: &str) -> Result<()> {
         let error = basics::Error::usage("this build has no object stores");
         Err(error.with_hint("install with `--features cloud`").into())
     }
 
-    pub fn download(url: &str, folder: &Path, _: &mut Vec<String>) -> Result<PathBuf> {
+    pub(crate) fn download(url: &str, folder: &Path, _: &mut Vec<String>) -> Result<PathBuf> {
         validate(url).map(|()| folder.to_owned())
     }
 
-    pub fn upload(_: &Path, url: &str, _: &str) -> Result<()> {
+    pub(crate) fn upload(_: &Path, url: &str, _: &str) -> Result<()> {
         validate(url)
     }
 }

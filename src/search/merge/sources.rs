@@ -29,7 +29,7 @@ pub(crate) struct Sources {
 
 impl Sources {
     /// Adds all campaigns below a path or URL.
-    pub fn add(&mut self, source: &str) -> Result<()> {
+    pub(crate) fn add(&mut self, source: &str) -> Result<()> {
         let what = format!("failed to read {source}");
         let path = match objects::is_url(source) {
             true => {
@@ -72,7 +72,7 @@ impl Sources {
         Ok(())
     }
 
-    pub fn is_temporary(&self, path: &Path) -> bool {
+    pub(crate) fn is_temporary(&self, path: &Path) -> bool {
         self.scratch.iter().any(|it| path.starts_with(it.path()))
     }
 

@@ -21,7 +21,11 @@ pub(crate) struct Reports {
 impl Reports {
     /// Claims the reports, and replaces those of an earlier command by failing ones. They would pass
     /// for this command's if it ended before it wrote its own.
-    pub fn claim(outputs: Outputs<'_>, junit: Option<&Path>, page: Option<&Path>) -> Result<Self> {
+    pub(crate) fn claim(
+        outputs: Outputs<'_>,
+        junit: Option<&Path>,
+        page: Option<&Path>,
+    ) -> Result<Self> {
         let reports = Reports::among(outputs, junit, page)?;
         let mut summary = Summary::new(0, RUNS_UNLIMITED, Vec::new());
         summary.unfinished = false;
@@ -35,7 +39,7 @@ impl Reports {
 
     /// Replaces earlier reports before the command knows its inputs. So it touches only a file that
     /// is such a report.
-    pub fn withdraw(junit: Option<&Path>, page: Option<&Path>) {
+    pub(crate) fn withdraw(junit: Option<&Path>, page: Option<&Path>) {
         let starts_with = |path: &Path, mark: &str| {
             let mut start = Vec::new();
             let mut read = |file: File| file.take(START_BYTES).read_to_end(&mut start);
@@ -52,7 +56,7 @@ impl Reports {
     }
 
     /// Claims the reports of a summary that is saved in `folder`, where the XML goes by default.
-    pub fn beside(folder: &Path, junit: Option<&Path>, page: Option<&Path>) -> Result<Self> {
+    pub(crate) fn beside(folder: &Path, junit: Option<&Path>, page: Option<&Path>) -> Result<Self> {
         let mut outputs = Outputs::new(Vec::new);
         for name in [SUMMARY_FILE, "summary.txt", "report.html"] {
             outputs.claim("the command itself", &folder.join(name))?;
@@ -72,14 +76,14 @@ impl Reports {
     }
 
     /// Writes the reports of a campaign that has not ended. The last write reports errors.
-    pub fn preview(&self, summary: &Summary) {
+    pub(crate) fn preview(&self, summary: &Summary) {
         for error in self.write_those(summary, |it| !it.is_stream()) {
             tracing::debug!(%error, "failed to write the preview of a report");
         }
     }
 
     /// Writes the reports. Returns what went wrong.
-    pub fn write(&self, summary: &Summary) -> Vec<Error> {
+    pub(crate) fn write(&self, summary: &Summary) -> Vec<Error> {
         self.write_those(summary, |_| true)
     }
 

@@ -23,11 +23,11 @@ pub(crate) struct Row {
 }
 
 impl Row {
-    pub fn last(&self) -> Option<&RunSummary> {
+    pub(crate) fn last(&self) -> Option<&RunSummary> {
         self.searched.last.as_ref()
     }
 
-    pub fn folder(&self) -> Option<&Path> {
+    pub(crate) fn folder(&self) -> Option<&Path> {
         self.last()?.folder.as_deref()
     }
 

@@ -52,7 +52,7 @@ pub(super) struct Played {
 impl Original {
     /// Reads the folder of an invalid run. `relocate` finds the plan's programs, one of which may be
     /// its model.
-    pub fn read(run: &Path, relocate: impl FnOnce(&mut Plan) -> Result<()>) -> Result<Self> {
+    pub(crate) fn read(run: &Path, relocate: impl FnOnce(&mut Plan) -> Result<()>) -> Result<Self> {
         let mut plan = RunFolder::open(run)
             .and_then(|folder| folder.read_plan())
             .map_err(Error::usage)?;
@@ -61,7 +61,7 @@ impl Original {
     }
 
     /// The same for a run whose plan has been read.
-    pub fn of_plan(run: &Path, plan: Plan) -> Result<Self> {
+    pub(crate) fn of_plan(run: &Path, plan: Plan) -> Result<Self> {
         let (history, judged) = judge_file(&store::history_in(run), &plan)?;
         match judged.report.verdict {
             Verdict::Invalid => Ok(Original::new(plan, &history, &judged.report)),
@@ -73,7 +73,7 @@ impl Original {
     }
 
     /// Returns its failure as the goal of a search, unless any violation will do.
-    pub fn goal(&self, accepts_any: bool) -> Goal {
+    pub(crate) fn goal(&self, accepts_any: bool) -> Goal {
         Goal(
             self.diagnosis
                 .as_ref()

@@ -6,7 +6,7 @@ use super::original::Played;
 use super::*;
 
 /// A run in which every fault was played on time, and the violation showed at the end.
-pub fn original(options: &[&str], seed: u64) -> Original {
+pub(crate) fn original(options: &[&str], seed: u64) -> Original {
     let plan = crate::plan::of_options(options, "", None, seed).unwrap();
     let played = plan.schedule.faults.iter().map(|it| {
         (
@@ -43,7 +43,7 @@ fn shrink(
     Some((search.plan, search.is_complete))
 }
 
-pub fn ids(plan: &Plan) -> Vec<u64> {
+pub(crate) fn ids(plan: &Plan) -> Vec<u64> {
     plan.schedule.faults.iter().map(|it| it.id).collect()
 }
 

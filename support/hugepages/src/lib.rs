@@ -54,7 +54,7 @@ pub fn fit_address_space(bytes: u64) {
 
 /// Does nothing: only glibc reserves address space for each thread.
 #[cfg(not(all(target_os = "linux", target_env = "gnu")))]
-pub fn fit_address_space(_bytes: u64) {}
+pub(crate) fn fit_address_space(_bytes: u64) {}
 
 /// Returns `block`, or exits if it is null and `last_words` was called.
 #[inline]

@@ -15,11 +15,10 @@ use crate::scope::Scope;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Tls {
     /// The values that options must have for the table to apply, such as `{ tls = "on" }`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub when: BTreeMap<String, String>,
+    pub(crate) when: BTreeMap<String, String>,
     /// The names of the ports that use TLS. Defaults to all.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ports: Option<Vec<String>>,
@@ -52,17 +51,16 @@ pub struct Tls {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Login {
     /// The user's name.
     #[serde(skip_serializing_if = "String::is_empty")]
-    pub user: String,
+    pub(crate) user: String,
     /// The user's password, usually a secret option: `{option.password}`.
     #[serde(skip_serializing_if = "String::is_empty")]
-    pub password: String,
+    pub(crate) password: String,
     /// A token, instead of a user and a password.
     #[serde(skip_serializing_if = "String::is_empty")]
-    pub token: String,
+    pub(crate) token: String,
 }
 
 impl Tls {

@@ -14,7 +14,6 @@ use super::probe::Probe;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct FaultCommand {
     /// The command's purpose. A scenario picks a command with the purpose that it needs. If there
     /// is none, it tries the commands that omit this field.
@@ -28,7 +27,7 @@ pub struct FaultCommand {
     pub command: Vec<String>,
     /// A request, instead of `command`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub ask: Option<Probe>,
+    pub(crate) ask: Option<Probe>,
     /// The timeout, in milliseconds.
     #[serde(default = "limit_ms")]
     #[cfg_attr(test, schemars(range(min = 1)))]

@@ -19,30 +19,29 @@ const GROUP: &str = "group";
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Events {
     /// The node starts an election (not a pre-vote) and votes for itself. May have a capture group
     /// `term`.
     #[serde(skip_serializing_if = "Patterns::is_empty")]
-    pub candidate: Patterns,
+    pub(crate) candidate: Patterns,
     /// The node has won an election. May have a capture group `term`.
     #[serde(skip_serializing_if = "Patterns::is_empty")]
-    pub leader: Patterns,
+    pub(crate) leader: Patterns,
     /// The node has become a follower. May have a capture group `term`.
     #[serde(skip_serializing_if = "Patterns::is_empty")]
-    pub follower: Patterns,
+    pub(crate) follower: Patterns,
     /// The node grants a vote (not a pre-vote). Needs the capture groups `candidate` and `term`.
     #[serde(skip_serializing_if = "Patterns::is_empty")]
-    pub vote: Patterns,
+    pub(crate) vote: Patterns,
     /// The node has taken a snapshot.
     #[serde(skip_serializing_if = "Patterns::is_empty")]
-    pub snapshot_taken: Patterns,
+    pub(crate) snapshot_taken: Patterns,
     /// The transfer of a snapshot begins, as the sender or the receiver logs it.
     #[serde(skip_serializing_if = "Patterns::is_empty")]
-    pub snapshot_begun: Patterns,
+    pub(crate) snapshot_begun: Patterns,
     /// The node has installed a snapshot that it received.
     #[serde(skip_serializing_if = "Patterns::is_empty")]
-    pub snapshot_installed: Patterns,
+    pub(crate) snapshot_installed: Patterns,
     /// Whether a node may log a vote or a candidacy before it has stored it. A crash may then undo
     /// that vote, and a second one in its term is no reason for `unknown`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -53,11 +52,10 @@ pub struct Events {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[cfg_attr(test, schemars(extend("type" = ["string", "array"])))]
-pub struct Patterns(Vec<Pattern>);
+pub(crate) struct Patterns(Vec<Pattern>);
 
 /// What one line tells.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Told<'a> {
     /// The event.
     pub event: Event,

@@ -11,7 +11,6 @@ use super::probe::{HttpProbe, Probe};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Failpoints {
     /// The failpoint library that the system uses.
     pub library: FailpointLibrary,
@@ -23,20 +22,19 @@ pub struct Failpoints {
     pub points: Vec<String>,
     /// For fail-rs: the request that lists the points, each at the start of a line.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub list: Option<Probe>,
+    pub(crate) list: Option<Probe>,
     /// For fail-rs: the request that arms a point. Without it, a node is restarted with `FAILPOINTS`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub arm: Option<Probe>,
+    pub(crate) arm: Option<Probe>,
     /// For fail-rs: the request that disarms a point. Without it, a restart does that.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub disarm: Option<Probe>,
+    pub(crate) disarm: Option<Probe>,
 }
 
 /// A library of failpoints.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum FailpointLibrary {
     /// `go.etcd.io/gofail`, for Go.
     Gofail,
@@ -46,7 +44,6 @@ pub enum FailpointLibrary {
 
 /// The requests about a node's failpoints, as far as there are any.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "as in `Failpoints`")]
 pub struct FailpointRequests {
     pub list: Option<Probe>,

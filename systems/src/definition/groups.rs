@@ -32,7 +32,6 @@ macro_rules! declare {
         #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
         #[cfg_attr(test, derive(schemars::JsonSchema))]
         #[serde(deny_unknown_fields)]
-        #[non_exhaustive]
         pub struct Group {
             /// The groups that must be ready before this one starts.
             #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -126,7 +125,7 @@ impl Definition {
     }
 
     /// Returns the group that the client talks to, if the system has groups.
-    pub fn group_of_clients(&self) -> Option<&str> {
+    fn group_of_clients(&self) -> Option<&str> {
         let first = self.groups.keys().next();
         self.client_group.as_ref().or(first).map(String::as_str)
     }

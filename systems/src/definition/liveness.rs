@@ -11,15 +11,14 @@ use crate::parse::{Invalid, Problem};
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Liveness {
     /// Whether the nodes use both PreVote and CheckQuorum. If so, a connected majority must also
     /// serve requests during a partial partition.
-    pub pre_vote_and_check_quorum: bool,
+    pub(crate) pre_vote_and_check_quorum: bool,
     /// The option values under which `pre_vote_and_check_quorum` applies, such as
     /// `{ pre-vote = "on" }`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub when: BTreeMap<String, String>,
+    pub(crate) when: BTreeMap<String, String>,
     /// Whether a leader whose disk hangs is replaced. If so, a healthy majority must also serve
     /// requests while the syncs of the other nodes never return.
     #[serde(skip_serializing_if = "std::ops::Not::not")]

@@ -10,7 +10,6 @@ use super::probe::Probe;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Members {
     /// Change members through raft-kv's API, which redirects to the leader and distinguishes a
     /// refusal from an unknown outcome.
@@ -26,12 +25,11 @@ pub enum Members {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct MemberRequests {
     /// Adds the node as a voter. Returns once the cluster has agreed. Unset if a node joins by
     /// itself when it is started with `join_args`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub add: Option<Probe>,
+    pub(crate) add: Option<Probe>,
     /// Removes the node. Returns once the cluster has agreed.
     pub remove: Probe,
     /// Makes the node a learner, whether or not it is a member. Unset if the system has none.
@@ -54,24 +52,23 @@ pub struct MemberRequests {
     /// wiped. `{asked.…}` refers to a member, the leader if one is known. The node keeps them for
     /// every later start. If this is unset, no node is replaced.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub join_args: Option<Vec<String>>,
+    pub(crate) join_args: Option<Vec<String>>,
     /// Whether an empty node is added before it is started (`add-first`) or afterwards
     /// (`start-first`). The default is `add-first`, unless `add` is unset.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, schemars(with = "Option<String>"))]
-    pub join_order: Option<JoinOrder>,
+    pub(crate) join_order: Option<JoinOrder>,
     /// Whether a removed node can rejoin `with-data` or only `empty`. The default is `with-data`,
     /// unless `member_id` is set or `add` is unset.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub rejoin: Option<Rejoin>,
+    pub(crate) rejoin: Option<Rejoin>,
 }
 
 /// How a node that was removed becomes a member again.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
-pub enum Rejoin {
+pub(crate) enum Rejoin {
     /// It keeps running, and is added again.
     WithData,
     /// Its data is deleted, and it is started with `join_args`.

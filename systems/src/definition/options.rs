@@ -17,17 +17,16 @@ const KEPT_MAX: usize = 16;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct SystemOption {
     /// The default value, in which `{here}` is filled in. A secret option has none.
     #[serde(default)]
     pub default: String,
     /// A one-line description.
     #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub help: String,
+    pub(crate) help: String,
     /// Whether the value is kept out of plans, reports, logs and messages.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub secret: bool,
+    pub(crate) secret: bool,
     /// The environment variable to read the value from. Setting this makes the option secret.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub env: Option<String>,
@@ -50,7 +49,6 @@ pub struct SystemOption {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(untagged)]
-#[non_exhaustive]
 pub enum Piece {
     /// A string, which is substituted into the template.
     Text(String),

@@ -14,7 +14,6 @@ use crate::parse::{Invalid, Problem, invalid};
     untagged,
     expecting = "expected the first node's port, or a list with each node's"
 )]
-#[non_exhaustive]
 pub enum NodePorts {
     /// The first node's port. The other nodes use the ports that follow it.
     From(u16),
@@ -32,11 +31,6 @@ impl NodePorts {
 }
 
 impl Definition {
-    /// Returns the first node's client port.
-    pub fn client_port(&self) -> u16 {
-        self.port("client")
-    }
-
     /// Returns the named port of the first node.
     pub fn port(&self, name: &str) -> u16 {
         self.port_of(name, 0)

@@ -11,7 +11,6 @@ use super::{Definition, Members};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Probe {
     /// An HTTP request. It succeeds if the response has an accepted status.
     Http(HttpProbe),
@@ -106,7 +105,6 @@ impl Definition {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct HttpProbe {
     /// The method.
     #[serde(default = "get")]
@@ -124,14 +122,13 @@ pub struct HttpProbe {
     pub port: String,
     /// The accepted statuses. Empty means 200 to 299.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub statuses: Vec<u16>,
+    pub(crate) statuses: Vec<u16>,
 }
 
 /// A TCP probe.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct TcpProbe {
     /// The text to send, a template.
     pub send: String,
@@ -142,7 +139,7 @@ pub struct TcpProbe {
 
 impl HttpProbe {
     /// Creates a request to the client port that accepts any status from 200 to 299.
-    pub fn new(method: &str, path: &str, body: &str) -> Self {
+    pub(crate) fn new(method: &str, path: &str, body: &str) -> Self {
         HttpProbe {
             method: method.to_owned(),
             path: path.to_owned(),

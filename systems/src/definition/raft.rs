@@ -10,7 +10,6 @@ use super::{Definition, Extract, Probe, Roles, Test, is_default};
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Raft {
     /// When a membership change takes effect: `on-append` (the default) or `on-apply`.
     #[serde(skip_serializing_if = "is_default")]
@@ -24,7 +23,7 @@ pub struct Raft {
     /// Whether a run may have no trace, for example because tracing depends on an option. An
     /// optional trace does not replace `[roles]` or `[events]`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub optional: bool,
+    pub(crate) optional: bool,
 }
 
 fn is_required(raft: Option<&Raft>) -> bool {

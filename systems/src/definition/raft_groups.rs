@@ -23,7 +23,6 @@ const ESCAPED: &str = r"\{raft_group\}";
     untagged,
     expecting = "expected a number, { option = \"NAME\" }, or names such as [\"meta\", \"100\"]"
 )]
-#[non_exhaustive]
 pub enum RaftGroups {
     /// Their names.
     Names(Vec<String>),

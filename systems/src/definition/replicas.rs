@@ -16,14 +16,13 @@ const POSITION: &str = "position";
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Replicas {
     /// The request for the digest.
     pub ask: Probe,
     /// The part of the response to compare. Defaults to the whole response. In a pattern, a group
     /// named `position` selects the node's position in the log instead.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub digest: Option<Extract>,
+    pub(crate) digest: Option<Extract>,
     /// The applied index that the digest belongs to. The node must read the index and the digest
     /// atomically, because digests are compared throughout the run.
     #[serde(default, skip_serializing_if = "Option::is_none")]

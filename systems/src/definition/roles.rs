@@ -12,12 +12,11 @@ use workloads::Pattern;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Roles {
     /// The status request.
     pub ask: Probe,
     /// Tests whether the responding node is the leader.
-    pub leads: Test,
+    pub(crate) leads: Test,
     /// The term or epoch: an integer that increases with each new leader.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub term: Option<Extract>,
@@ -55,17 +54,17 @@ pub enum Extract {
 pub struct Test {
     /// Selects the value by JSON pointer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub pointer: Option<String>,
+    pub(crate) pointer: Option<String>,
     /// Selects the value by regular expression.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[serde(deserialize_with = "raft_groups::optional_pattern")]
-    pub pattern: Option<Pattern>,
+    pub(crate) pattern: Option<Pattern>,
     /// The expected value, as a template for the node. If unset, any value passes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub equals: Option<String>,
+    pub(crate) equals: Option<String>,
     /// A JSON pointer to a second value that must equal the first.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub same_as: Option<String>,
+    pub(crate) same_as: Option<String>,
 }
 
 /// The status that a node reports.

@@ -10,14 +10,13 @@ use super::{Extract, On, Probe, Test};
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Start {
     /// Whether each node must be ready before the next is prepared and started.
     pub one_by_one: bool,
     /// Steps that run once, before any node's files are written.
     #[serde(with = "listed", skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(test, schemars(with = "Vec<listed::Listed>"))]
-    pub before: Vec<StartStep>,
+    pub(crate) before: Vec<StartStep>,
     /// Steps that run after every start of a node. The node is ready only once they have succeeded.
     /// A step that fails is retried.
     #[serde(with = "listed", skip_serializing_if = "Vec::is_empty")]
@@ -31,7 +30,6 @@ pub struct Start {
 
 /// When a step runs, in the order of a run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Moment {
     /// `start.before`.
     Before,
@@ -77,17 +75,16 @@ impl Start {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct StartStep {
     /// A program and its arguments (templates). It must exit with status 0.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub command: Vec<String>,
     /// A request, instead of `command`.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub ask: Option<Probe>,
+    pub(crate) ask: Option<Probe>,
     /// The nodes to run the step for. Defaults to all nodes in `each`, and otherwise to the first.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub on: Option<On>,
+    pub(crate) on: Option<On>,
     /// Only in `each`: whether to skip the step once it has succeeded for the node.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub once: bool,
@@ -198,7 +195,6 @@ mod listed {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Restart {
     /// Which exits cause a restart.
     pub when: RestartWhen,
@@ -217,7 +213,6 @@ pub struct Restart {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum RestartWhen {
     /// An exit by a signal, or with a status other than 0.
     OnFailure,

@@ -34,11 +34,10 @@ pub struct Times {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Snapshots {
     /// How many writes from before its last snapshot a node keeps in its log.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub trailing_writes: Option<Setting>,
+    pub(crate) trailing_writes: Option<Setting>,
     /// Whether a node keeps those writes only in memory. Scenarios then force a snapshot transfer by a restart, which is quicker.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub restart_drops_trailing: bool,
@@ -84,7 +83,6 @@ pub struct Vary {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Walk {
     /// What a campaign does not try by itself: other `nodes`, another `workload`, a weaker `disk`, or
     /// `text` as values.
@@ -96,7 +94,6 @@ pub struct Walk {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Dimension {
     /// Cluster sizes that the definition does not list.
     Nodes,

@@ -9,7 +9,6 @@ use crate::parse::Problem;
 
 /// The gRPC requests of the client, or of one probe.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct GrpcRequests {
     /// Where the definition has them.
     pub field: String,

@@ -18,7 +18,7 @@ const PROGRAMS: [&str; 4] = ["dockerd", "docker", "unshare", "nsenter"];
 const IMAGE: &str = "whitewater-test";
 
 /// An engine. Dropping it stops a private engine, or removes the test images from the machine's.
-pub struct Engine {
+pub(crate) struct Engine {
     folder: TempDir,
     /// Holds the namespaces in which our own engine runs, until its input ends.
     own: Option<Child>,
@@ -29,7 +29,7 @@ pub struct Engine {
 impl Engine {
     /// Starts or finds an engine. Reports a skip and returns `None` if there is none.
     #[track_caller]
-    pub fn start() -> Option<Self> {
+    pub(crate) fn start() -> Option<Self> {
         let has = |program: &&str| in_path(program).is_some();
         let missing = PROGRAMS.iter().find(|program| !has(program));
         let is_root = nix::unistd::geteuid().is_root();
@@ -121,7 +121,7 @@ impl Engine {
 
     /// Runs the binary where the engine is reachable but its containers are not. Returns `None` for
     /// an external engine.
-    pub fn elsewhere(&self, args: &[&str]) -> Option<Command> {
+    pub(crate) fn elsewhere(&self, args: &[&str]) -> Option<Command> {
         self.own.as_ref()?;
         let mut command = Command::new("unshare");
         command.args(["--net", BINARY]).args(args);
@@ -131,7 +131,7 @@ impl Engine {
     }
 
     /// Returns the output of `docker`, or its error message.
-    pub fn docker(&self, args: &[&str]) -> Result<String, String> {
+    pub(crate) fn docker(&self, args: &[&str]) -> Result<String, String> {
         let output = self.inside("docker", args).output().unwrap();
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).trim().to_owned();
         match output.status.success() {
@@ -141,18 +141,18 @@ impl Engine {
     }
 
     /// The binary with these arguments.
-    pub fn command(&self, args: &[&str]) -> Command {
+    pub(crate) fn command(&self, args: &[&str]) -> Command {
         self.inside(BINARY, args)
     }
 
     /// Runs the binary to its end.
     #[track_caller]
-    pub fn whitewater(&self, args: &[&str]) -> Output {
+    pub(crate) fn whitewater(&self, args: &[&str]) -> Output {
         Running::start(self.command(args)).finish()
     }
 
     /// An image with nothing in it.
-    pub fn empty(&self) -> String {
+    pub(crate) fn empty(&self) -> String {
         let nothing = self.folder.path().join("nothing");
         fs::write(&nothing, "").unwrap();
         self.import("empty", &[&nothing])
@@ -161,7 +161,7 @@ impl Engine {
     /// Builds an image with only these programs and their libraries. If one is missing, reports a
     /// skip that names its package.
     #[track_caller]
-    pub fn image_of(&self, name: &str, programs: &[&str], package: &str) -> Option<String> {
+    pub(crate) fn image_of(&self, name: &str, programs: &[&str], package: &str) -> Option<String> {
         let missing = programs.iter().find(|program| !Path::new(program).exists());
         if let Some(program) = missing {
             skip(
@@ -183,7 +183,7 @@ impl Engine {
     }
 
     /// The same image with this line of a Dockerfile besides.
-    pub fn with(&self, image: &str, line: &str) -> String {
+    pub(crate) fn with(&self, image: &str, line: &str) -> String {
         let name = format!("{image}-changed");
         let container = self.docker(&["create", image, "none"]).unwrap();
         let changed = self.docker(&["commit", "--change", line, &container, &name]);
@@ -216,17 +216,17 @@ impl Engine {
     }
 
     /// The containers of runs.
-    pub fn containers(&self) -> Vec<String> {
+    pub(crate) fn containers(&self) -> Vec<String> {
         self.labelled(&["ps", "--all"])
     }
 
     /// The networks of runs.
-    pub fn networks(&self) -> Vec<String> {
+    pub(crate) fn networks(&self) -> Vec<String> {
         self.labelled(&["network", "ls"])
     }
 
     /// Every process in containers of runs, as `pid command line`, with the machine's pids.
-    pub fn processes(&self) -> Vec<(i32, String)> {
+    pub(crate) fn processes(&self) -> Vec<(i32, String)> {
         let tops = self.containers().into_iter().map(|container| {
             // It may have ended by now.
             let top = self.docker(&["top", &container, "-eo", "pid,args"]);
@@ -242,7 +242,7 @@ impl Engine {
     }
 
     /// The processes of the binary under test that guard runs on this engine.
-    pub fn guardians(&self) -> Vec<(i32, String)> {
+    pub(crate) fn guardians(&self) -> Vec<(i32, String)> {
         let mut all = processes_with(Path::new("__cluster container-guardian"));
         // Other tests have engines and guardians of their own.
         let is_ours = |pid| {
@@ -255,7 +255,7 @@ impl Engine {
     }
 
     /// The nf_tables contents of this process's network namespace.
-    pub fn tables(&self, pid: i32) -> String {
+    pub(crate) fn tables(&self, pid: i32) -> String {
         let output = Command::new("nsenter")
             .args([
                 "--target",
@@ -272,7 +272,7 @@ impl Engine {
 
     /// Asserts that no run left anything on the engine, and that no guardian remains.
     #[track_caller]
-    pub fn assert_nothing_left(&self) {
+    pub(crate) fn assert_nothing_left(&self) {
         let kinds: [&[&str]; 4] = [
             &["ps", "--all"],
             &["network", "ls"],

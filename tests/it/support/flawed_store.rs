@@ -8,7 +8,7 @@ use tempfile::TempDir;
 use super::{Output, Running, cluster_lock, command, store};
 
 /// Each line with a comment can be left out.
-pub const DEFINITION: &str = r#"
+pub(crate) const DEFINITION: &str = r#"
 name = "flawed"
 nodes = 3
 workloads = ["register"]
@@ -36,17 +36,17 @@ client.http.operations.read.answers = [
 "#;
 
 /// Kills the leader, and starts it again.
-pub const KILL: &str = "fault = 'kill'\nat = '500ms'\nfor = '300ms'";
+pub(crate) const KILL: &str = "fault = 'kill'\nat = '500ms'\nfor = '300ms'";
 /// The same for a run that must pass, whose time is then only a limit. On a slow machine the restart
 /// can take the rest of a short run, which leaves too few acknowledged operations for a verdict.
-pub const KILL_AND_END: &str =
+pub(crate) const KILL_AND_END: &str =
     "fault = 'kill'\nafter = ['100 ok operations']\nfor = '300ms'\nends_run = true";
 
 /// A directory with the program, its definition and a schedule.
-pub struct FlawedStore(pub TempDir);
+pub(crate) struct FlawedStore(pub TempDir);
 
 /// Returns the definition without the lines that have these comments.
-pub fn without(parts: &[&str]) -> String {
+pub(crate) fn without(parts: &[&str]) -> String {
     let is_kept = |line: &&str| {
         line.split_once(" # ")
             .is_none_or(|(_, part)| !parts.contains(&part))
@@ -56,7 +56,7 @@ pub fn without(parts: &[&str]) -> String {
 
 impl FlawedStore {
     /// `fault` has the fields of the only fault, which hits n1.
-    pub fn new(definition: &str, fault: &str) -> Self {
+    pub(crate) fn new(definition: &str, fault: &str) -> Self {
         let folder = store();
         for (name, text) in [
             ("store.py", include_str!("../../programs/flawed_store.py")),
@@ -72,7 +72,7 @@ impl FlawedStore {
     }
 
     /// Runs a command line in its directory.
-    pub fn whitewater(&self, line: &str) -> Output {
+    pub(crate) fn whitewater(&self, line: &str) -> Output {
         let (_lock, mut command) = (cluster_lock(), command(&Vec::from_iter(line.split(' '))));
         command
             .current_dir(self.0.path())
@@ -81,14 +81,14 @@ impl FlawedStore {
     }
 
     /// Runs `run` or `campaign`, with their options, on the store with this flaw.
-    pub fn test(&self, line: &str, flaw: &str) -> Output {
+    pub(crate) fn test(&self, line: &str, flaw: &str) -> Output {
         self.whitewater(&format!(
             "{line} --system ./flawed.toml --system-option flaw={flaw} --schedule schedule.toml --rate 200 --seed 1"
         ))
     }
 
     /// Returns the directory of the campaign in a store.
-    pub fn campaign_in(&self, store: &str) -> PathBuf {
+    pub(crate) fn campaign_in(&self, store: &str) -> PathBuf {
         let mut campaigns = fs::read_dir(self.0.path().join(store))
             .unwrap()
             .map(|entry| entry.unwrap().path());
@@ -99,7 +99,7 @@ impl FlawedStore {
 
     /// Runs a campaign of one run into the directory `flaw`. Asserts that each of its files has `text`.
     /// The fault must end the run.
-    pub fn campaign_says(&self, options: &str, flaw: &str, text: &str) -> Output {
+    pub(crate) fn campaign_says(&self, options: &str, flaw: &str, text: &str) -> Output {
         let line = format!(
             "campaign --runs 1 --run-time 60s --replays 0 --store {flaw} --summary summary.md{options}"
         );

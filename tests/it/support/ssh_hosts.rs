@@ -29,7 +29,7 @@ const PROGRAMS: [&str; 6] = [
 ];
 
 /// Hosts `h1`, `h2`…, reachable through the test's own ssh configuration.
-pub struct Lab {
+pub(crate) struct Lab {
     folder: TempDir,
     /// The controller's namespace, then those of the hosts.
     holders: Vec<Holder>,
@@ -82,7 +82,7 @@ fn run(mut command: Command) -> String {
 impl Lab {
     /// Creates a lab of `count` hosts. Reports a skip and returns `None` if that is impossible.
     #[track_caller]
-    pub fn new(count: u8) -> Option<Self> {
+    pub(crate) fn new(count: u8) -> Option<Self> {
         if !nix::unistd::geteuid().is_root() {
             skip(Lacks::Root, "a lab of hosts needs root");
             return None;
@@ -189,17 +189,17 @@ impl Lab {
     }
 
     /// Returns a path in the lab's folder.
-    pub fn path(&self, name: &str) -> PathBuf {
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
         self.folder.path().join(name)
     }
 
     /// The folder for temporary files of a host.
-    pub fn tmp(&self, number: u8) -> PathBuf {
+    pub(crate) fn tmp(&self, number: u8) -> PathBuf {
         self.path(&format!("tmp{number}"))
     }
 
     /// The binary on the controller's side.
-    pub fn command(&self, args: &[&str]) -> Command {
+    pub(crate) fn command(&self, args: &[&str]) -> Command {
         let mut command = self.holders[0].inside(BINARY, args);
         let path = std::env::var("PATH").unwrap_or_default();
         command.env("PATH", format!("{}:{path}", self.path("bin").display()));
@@ -207,29 +207,29 @@ impl Lab {
     }
 
     /// Runs the binary there to its end.
-    pub fn whitewater(&self, args: &[&str]) -> Output {
+    pub(crate) fn whitewater(&self, args: &[&str]) -> Output {
         Running::start(self.command(args)).finish()
     }
 
     /// Gives a host a file system of its own for temporary files, with these options.
-    pub fn mount_tmp(&self, number: u8, options: &str) {
+    pub(crate) fn mount_tmp(&self, number: u8, options: &str) {
         let tmp = self.tmp(number);
         let words = ["-t", "tmpfs", "-o", options, "tmpfs", text(&tmp)];
         run(self.holders[usize::from(number)].inside("mount", &words));
     }
 
     /// Runs a script on a host, or on the controller's side for 0, and returns its output.
-    pub fn shell(&self, number: u8, script: &str) -> String {
+    pub(crate) fn shell(&self, number: u8, script: &str) -> String {
         run(self.holders[usize::from(number)].inside("sh", &["-c", script]))
     }
 
     /// The nf_tables contents of a host.
-    pub fn tables(&self, number: u8) -> String {
+    pub(crate) fn tables(&self, number: u8) -> String {
         run(self.holders[usize::from(number)].inside("nft", &["list", "tables"]))
     }
 
     /// The folders that are left on a host, except the cache of the executable.
-    pub fn folders(&self, number: u8) -> Vec<String> {
+    pub(crate) fn folders(&self, number: u8) -> Vec<String> {
         let host = &self.holders[usize::from(number)];
         let listed = run(host.inside("ls", &["-A", text(&self.tmp(number))]));
         listed
@@ -240,12 +240,12 @@ impl Lab {
     }
 
     /// Every process of an agent or a node on a host, as `pid command line`.
-    pub fn processes(&self, number: u8) -> Vec<(i32, String)> {
+    pub(crate) fn processes(&self, number: u8) -> Vec<(i32, String)> {
         crate::support::processes_with(&self.tmp(number))
     }
 
     /// Kills the `agent` or `guardian` of these hosts, in this order.
-    pub fn kill(&self, victims: &[(u8, &str)]) {
+    pub(crate) fn kill(&self, victims: &[(u8, &str)]) {
         for (number, stage) in victims {
             let stage = format!("__cluster {stage} ");
             let mut processes = self.processes(*number).into_iter();
@@ -256,7 +256,7 @@ impl Lab {
 
     /// Requires that nothing of any run is left on any host.
     #[track_caller]
-    pub fn assert_nothing_left(&self) {
+    pub(crate) fn assert_nothing_left(&self) {
         for number in 1..self.holders.len() {
             let number = u8::try_from(number).unwrap();
             eventually("no process is left on a host", || {

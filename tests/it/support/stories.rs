@@ -8,7 +8,7 @@ const VERIFIER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/stories/verif
 
 /// Requires that the verifier has no objection to the runs that these arguments name.
 #[track_caller]
-pub fn assert_true(args: &[&str]) {
+pub(crate) fn assert_true(args: &[&str]) {
     if there_is("python3", "--version") {
         let mut command = Command::new("python3");
         command

@@ -20,17 +20,17 @@ pub(crate) enum Effect {
 
 impl Effect {
     /// The request was not sent, or was refused.
-    pub fn not_done(error: Error) -> Effect {
+    pub(crate) fn not_done(error: Error) -> Effect {
         Effect::NotDone(error.to_string())
     }
 
     /// The request may have been sent.
-    pub fn unknown(error: Error) -> Effect {
+    pub(crate) fn unknown(error: Error) -> Effect {
         Effect::Unknown(error.to_string())
     }
 
     /// Prefixes the error message with the node's name.
-    pub fn at_node(self, node: &str) -> Effect {
+    pub(crate) fn at_node(self, node: &str) -> Effect {
         match self {
             Effect::Done(value) => Effect::Done(value),
             Effect::NotDone(why) => Effect::NotDone(format!("{node}: {why}")),
@@ -39,7 +39,7 @@ impl Effect {
     }
 
     /// Turns an unknown outcome into a failure. Only valid for a request without side effects.
-    pub fn for_read(self) -> Effect {
+    pub(crate) fn for_read(self) -> Effect {
         match self {
             Effect::Unknown(why) => Effect::NotDone(why),
             known => known,
@@ -47,7 +47,7 @@ impl Effect {
     }
 
     /// Builds the completion of an operation that went only to `node`.
-    pub fn complete(self, node: Option<Arc<str>>) -> Completion {
+    pub(crate) fn complete(self, node: Option<Arc<str>>) -> Completion {
         let (outcome, error) = match self {
             Effect::Done(value) => (Outcome::Ok(value), None),
             Effect::NotDone(why) => (Outcome::Fail, Some(why)),

@@ -62,7 +62,7 @@ use watch::Watches;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-pub struct EtcdOptions {
+pub(crate) struct EtcdOptions {
     /// The data type of the keys. Set by the workload.
     #[serde(skip)]
     pub data: Data,
@@ -157,7 +157,7 @@ const FIRST_LOGIN: Duration = Duration::from_secs(10);
 
 /// A client of etcd.
 #[derive(Debug)]
-pub struct Etcd {
+pub(crate) struct Etcd {
     options: EtcdOptions,
     route: Route,
     gateway: Gateway,
@@ -172,7 +172,7 @@ type Step<T> = Result<T, Effect>;
 
 impl Etcd {
     /// Creates client number `client` for a run with this seed and these nodes.
-    pub fn new(seed: u64, client: u32, nodes: Arc<[Node]>, options: EtcdOptions) -> Self {
+    fn new(seed: u64, client: u32, nodes: Arc<[Node]>, options: EtcdOptions) -> Self {
         Etcd {
             route: Route::new(seed, client, nodes, options.fail_pause_ms),
             options,

@@ -41,7 +41,6 @@ pub type Lookup<'a> = &'a (dyn Fn(&str) -> Option<String> + 'a);
 
 /// What requests and redirects can refer to in a run.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct Surroundings {
     /// The values of each node's placeholders.
     pub nodes: Arc<[BTreeMap<String, String>]>,

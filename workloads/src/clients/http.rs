@@ -4,4 +4,4 @@ mod line;
 mod stream;
 
 pub use line::{Line, Reply, Request};
-pub use stream::{Next, Stream};
+pub(crate) use stream::{Next, Stream};

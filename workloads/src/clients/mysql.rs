@@ -34,7 +34,7 @@ use session::Session;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-pub struct MysqlOptions {
+pub(crate) struct MysqlOptions {
     /// The user.
     pub user: String,
     /// The password, if the server requires one.
@@ -131,7 +131,7 @@ impl Protocol for MysqlOptions {
 
 /// A client of MySQL's protocol.
 #[derive(Debug)]
-pub struct Mysql {
+pub(crate) struct Mysql {
     options: MysqlOptions,
     timeout_ms: u64,
     pool: Pool<Session>,
@@ -139,7 +139,7 @@ pub struct Mysql {
 
 impl Mysql {
     /// Creates client number `client` for a run with this seed. `timeout_ms` limits each operation.
-    pub fn new(
+    fn new(
         seed: u64,
         client: u32,
         nodes: Arc<[Node]>,

@@ -14,7 +14,6 @@ use crate::{Completion, Invocation, Outcome};
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct NoClient {}
 
 impl Protocol for NoClient {

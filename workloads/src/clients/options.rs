@@ -31,10 +31,9 @@ pub struct ClientOptions {
 
 /// How a client runs a workload.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Support {
     /// Whether the operations are built on those of the workload `kv`.
-    pub is_over_kv: bool,
+    pub(crate) is_over_kv: bool,
     /// The optional operations that must be left out.
     pub lacking: Vec<&'static str>,
 }

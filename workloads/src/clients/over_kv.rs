@@ -29,7 +29,7 @@ use crate::kinds::over_kv::{Change, Plan, Step};
 use crate::operation::{Completion, Invocation, Outcome};
 
 /// The maximum number of read-and-swap attempts per operation.
-pub const ATTEMPTS_MAX: u32 = 20;
+const ATTEMPTS_MAX: u32 = 20;
 
 /// The operations of the workload `kv` that the store must perform.
 pub(super) const NEEDED: [&str; 3] = ["get", "append", "cas"];

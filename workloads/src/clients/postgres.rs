@@ -40,7 +40,7 @@ use serde::{Deserialize, Serialize};
 use crate::client::Client;
 use crate::clients::protocol::{Asker, Invalid, Protocol, Setting};
 use crate::clients::route::{FAIL_PAUSE_MS, Route};
-pub use crate::clients::sql::Isolation;
+pub(crate) use crate::clients::sql::Isolation;
 use crate::clients::sql::{Dialect, Pool, Routing, Script, Shape, Syntax};
 use crate::clients::tls::Connector;
 use crate::clients::{Data, Login, Node};
@@ -52,7 +52,7 @@ use session::Session;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-pub struct PostgresOptions {
+pub(crate) struct PostgresOptions {
     /// The data type of the keys. Set by the workload.
     #[serde(skip)]
     pub data: Data,
@@ -162,14 +162,14 @@ impl Protocol for PostgresOptions {
 
 /// A client of PostgreSQL.
 #[derive(Debug)]
-pub struct Postgres {
+pub(crate) struct Postgres {
     options: PostgresOptions,
     pool: Pool<Session>,
 }
 
 impl Postgres {
     /// Creates client number `client` for a run with this seed and these nodes.
-    pub fn new(seed: u64, client: u32, nodes: Arc<[Node]>, options: PostgresOptions) -> Self {
+    fn new(seed: u64, client: u32, nodes: Arc<[Node]>, options: PostgresOptions) -> Self {
         let route = Route::new(seed, client, nodes, options.fail_pause_ms);
         let routing = Routing::new(options.dialect.any_node_writes, options.read_replicas);
         Postgres {

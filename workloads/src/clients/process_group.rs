@@ -8,7 +8,7 @@ pub(super) struct ProcessGroup(#[cfg_attr(not(target_os = "linux"), allow(dead_c
 
 impl ProcessGroup {
     /// Starts the command in a group of its own.
-    pub fn spawn(command: &mut Command) -> std::io::Result<(Child, Self)> {
+    pub(crate) fn spawn(command: &mut Command) -> std::io::Result<(Child, Self)> {
         #[cfg(target_os = "linux")]
         command.process_group(0);
         let child = command.kill_on_drop(true).spawn()?;

@@ -59,30 +59,30 @@ use running::{RequestError, Running};
 #[serde(deny_unknown_fields, default)]
 pub struct ProgramOptions {
     /// The program and its arguments. In a definition `{here}` is the directory of its file.
-    pub command: Vec<String>,
+    pub(crate) command: Vec<String>,
     /// The working directory, which may use `{here}`. Defaults to that of the harness.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub folder: Option<String>,
+    pub(crate) folder: Option<String>,
     /// The file that its standard error is appended to. `None` discards it.
     #[serde(skip)]
-    pub log: Option<PathBuf>,
+    pub(crate) log: Option<PathBuf>,
     /// The workload name, which is sent in `open`.
     #[serde(skip)]
-    pub workload: Arc<str>,
+    pub(crate) workload: Arc<str>,
     /// The timeout after which an outcome is unknown, in milliseconds. Set by the plan.
     #[serde(skip)]
-    pub timeout_ms: u64,
+    pub(crate) timeout_ms: u64,
     /// How long the program may take to start and answer `open`, in milliseconds.
-    pub open_timeout_ms: u64,
+    pub(crate) open_timeout_ms: u64,
     /// The delay before a failed operation returns, in milliseconds.
-    pub fail_pause_ms: u64,
+    pub(crate) fail_pause_ms: u64,
     /// The consistency model that the system promises for transactions. Defaults to
     /// `strict-serializable`. `--consistency-model` overrides it.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub promises: Option<Promise>,
+    pub(crate) promises: Option<Promise>,
     /// Collects errors in the program itself.
     #[serde(skip)]
-    pub complaints: Complaints,
+    pub(crate) complaints: Complaints,
 }
 
 impl Default for ProgramOptions {
@@ -154,7 +154,7 @@ const TIMEOUTS_MAX: u32 = 5;
 
 /// A program as a client.
 #[derive(Debug)]
-pub struct Program {
+pub(crate) struct Program {
     client: u32,
     nodes: Arc<[Node]>,
     options: ProgramOptions,
@@ -175,7 +175,7 @@ pub struct Program {
 
 impl Program {
     /// Creates client number `client` for these nodes. It makes no random choices.
-    pub fn new(_seed: u64, client: u32, nodes: Arc<[Node]>, options: ProgramOptions) -> Self {
+    fn new(_seed: u64, client: u32, nodes: Arc<[Node]>, options: ProgramOptions) -> Self {
         Program {
             client,
             nodes,

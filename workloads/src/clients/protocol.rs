@@ -125,7 +125,7 @@ pub struct Setting {
     pub complaints: Complaints,
     /// The folder for the logs of client programs.
     #[doc(hidden)]
-    pub log_folder: PathBuf,
+    pub(crate) log_folder: PathBuf,
     /// What the generic client needs to know of the system.
     #[doc(hidden)]
     pub surroundings: Surroundings,

@@ -53,7 +53,7 @@ pub use members::{ChangeAnswer, Members, MembersError, change_members, members};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-pub struct RaftKvOptions {
+pub(crate) struct RaftKvOptions {
     /// The timeout after which an outcome is unknown, in milliseconds. Set by the plan.
     #[serde(skip)]
     pub timeout_ms: u64,
@@ -119,7 +119,7 @@ impl Protocol for RaftKvOptions {
 
 /// A client of raft-kv.
 #[derive(Debug)]
-pub struct RaftKv {
+pub(crate) struct RaftKv {
     options: RaftKvOptions,
     route: Route,
     session: u64,
@@ -133,7 +133,7 @@ const REDIRECTS_MAX: u32 = 3;
 
 impl RaftKv {
     /// Creates client number `client` for a run with this seed and these nodes.
-    pub fn new(seed: u64, client: u32, nodes: Arc<[Node]>, options: RaftKvOptions) -> Self {
+    fn new(seed: u64, client: u32, nodes: Arc<[Node]>, options: RaftKvOptions) -> Self {
         RaftKv {
             route: Route::new(seed, client, nodes, options.fail_pause_ms),
             options,

@@ -54,7 +54,7 @@ use resp::Resp;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-pub struct RedisOptions {
+pub(crate) struct RedisOptions {
     /// The data type of the keys. Set by the workload.
     #[serde(skip)]
     pub data: Data,
@@ -157,7 +157,7 @@ impl Operation<'_> {
 
 /// A client of Redis.
 #[derive(Debug)]
-pub struct Redis {
+pub(crate) struct Redis {
     options: RedisOptions,
     route: Route,
     connector: Connector,
@@ -174,7 +174,7 @@ pub struct Redis {
 
 impl Redis {
     /// Creates client number `client` for a run with this seed and these nodes.
-    pub fn new(seed: u64, client: u32, nodes: Arc<[Node]>, options: RedisOptions) -> Self {
+    fn new(seed: u64, client: u32, nodes: Arc<[Node]>, options: RedisOptions) -> Self {
         Redis {
             route: Route::new(seed, client, nodes, options.fail_pause_ms),
             options,

@@ -37,7 +37,7 @@ pub(crate) struct Route {
 
 impl Route {
     /// Creates the route of client number `client` for a run with this seed and these nodes.
-    pub fn new(seed: u64, client: u32, nodes: Arc<[Node]>, fail_pause_ms: u64) -> Self {
+    pub(crate) fn new(seed: u64, client: u32, nodes: Arc<[Node]>, fail_pause_ms: u64) -> Self {
         let home = (client as usize).checked_rem(nodes.len()).unwrap_or(0);
         Route {
             nodes,
@@ -51,18 +51,18 @@ impl Route {
     }
 
     /// The nodes.
-    pub fn nodes(&self) -> &[Node] {
+    pub(crate) fn nodes(&self) -> &[Node] {
         &self.nodes
     }
 
     /// Returns the index of the client's home node.
-    pub fn home(&self) -> usize {
+    pub(crate) fn home(&self) -> usize {
         self.home
     }
 
     /// Pins the route to the named node, or unpins it with `None`. `stale` allows reads from the
     /// node's local state. Returns false and changes nothing if the name is unknown.
-    pub fn keep_to(&mut self, node: Option<&str>, stale: bool) -> bool {
+    pub(crate) fn keep_to(&mut self, node: Option<&str>, stale: bool) -> bool {
         let place = node.map(|name| self.nodes.iter().position(|node| *node.name == *name));
         if place == Some(None) {
             return false;
@@ -72,22 +72,22 @@ impl Route {
     }
 
     /// Returns whether the route is pinned to a node.
-    pub fn is_pinned(&self) -> bool {
+    pub(crate) fn is_pinned(&self) -> bool {
         self.pinned.is_some()
     }
 
     /// Returns whether the pinned node may serve stale reads.
-    pub fn is_stale(&self) -> bool {
+    pub(crate) fn is_stale(&self) -> bool {
         self.pinned.is_some_and(|(_, stale)| stale)
     }
 
     /// Returns the index of the pinned node, or else of the preferred one.
-    pub fn preferred(&self) -> usize {
+    pub(crate) fn preferred(&self) -> usize {
         self.pinned.map_or(self.preferred, |(place, _)| place)
     }
 
     /// Returns the node for the next operation and its index, or `None` if there are no nodes.
-    pub fn next(&mut self) -> Option<(usize, Node)> {
+    pub(crate) fn next(&mut self) -> Option<(usize, Node)> {
         let goes_home = self.stream.chance(1, HOME_ONE_IN);
         let place = match goes_home && !self.is_pinned() {
             true => self.home,
@@ -98,7 +98,7 @@ impl Route {
     }
 
     /// Records whether the node at index `place` answered.
-    pub fn record_result(&mut self, place: usize, answered: bool) {
+    pub(crate) fn record_result(&mut self, place: usize, answered: bool) {
         let after = |place: usize| (place + 1).checked_rem(self.nodes.len()).unwrap_or(0);
         // All nodes may redirect to one that never answers. The liveness check needs each asked.
         self.preferred = match answered {
@@ -110,13 +110,13 @@ impl Route {
     }
 
     /// Completes an operation on the node at index `place`, after a delay if it failed.
-    pub async fn complete(&mut self, place: usize, effect: Effect) -> Completion {
+    pub(crate) async fn complete(&mut self, place: usize, effect: Effect) -> Completion {
         let completion = self.complete_without_pause(place, effect);
         pause_if_failed(completion, self.fail_pause_ms).await
     }
 
     /// Like `complete`, without the delay. Use it when a healthy node rejected one operation.
-    pub fn complete_without_pause(&mut self, place: usize, effect: Effect) -> Completion {
+    pub(crate) fn complete_without_pause(&mut self, place: usize, effect: Effect) -> Completion {
         self.record_result(place, matches!(effect, Effect::Done(_)));
         let node = self.nodes.get(place).map(|node| node.name.clone());
         let effect = effect.at_node(node.as_deref().unwrap_or_default());
@@ -124,7 +124,7 @@ impl Route {
     }
 
     /// Fails an operation that was not sent to any node.
-    pub async fn refuse(&mut self, why: String) -> Completion {
+    pub(crate) async fn refuse(&mut self, why: String) -> Completion {
         pause_if_failed(Effect::NotDone(why).complete(None), self.fail_pause_ms).await
     }
 }

@@ -11,7 +11,7 @@ use tokio::task::JoinHandle;
 
 /// One step of the script.
 #[derive(Debug, Clone)]
-pub enum Act {
+pub(crate) enum Act {
     /// Accepts a connection and closes it, unread.
     CloseUnread,
     /// Reads a request and closes the connection.
@@ -27,17 +27,17 @@ pub enum Act {
 }
 
 /// An HTTP answer.
-pub fn answer(status: u16, body: &str) -> Act {
+pub(crate) fn answer(status: u16, body: &str) -> Act {
     Act::Write(http(status, "", body))
 }
 
 /// A redirect to this address.
-pub fn redirect(to: SocketAddr) -> Act {
+pub(crate) fn redirect(to: SocketAddr) -> Act {
     let body = r#"{"error":"not leader","leader":"n2","definite":true}"#;
     Act::Write(http(307, &format!("location: http://{to}/kv/k\r\n"), body))
 }
 
-pub fn http(status: u16, headers: &str, body: &str) -> String {
+pub(crate) fn http(status: u16, headers: &str, body: &str) -> String {
     format!(
         "HTTP/1.1 {status} X\r\ncontent-length: {}\r\n{headers}\r\n{body}",
         body.len()
@@ -45,7 +45,7 @@ pub fn http(status: u16, headers: &str, body: &str) -> String {
 }
 
 /// The server. It stops when dropped.
-pub struct Scripted {
+pub(crate) struct Scripted {
     pub address: SocketAddr,
     seen: Arc<Mutex<Seen>>,
     /// Notified whenever the script closes a connection.
@@ -61,7 +61,7 @@ struct Seen {
 
 impl Scripted {
     /// Starts a server that repeats the last act of its script for ever.
-    pub async fn start(script: impl IntoIterator<Item = Act>) -> Scripted {
+    pub(crate) async fn start(script: impl IntoIterator<Item = Act>) -> Scripted {
         let listener = TcpListener::bind("127.0.0.1:0")
             .await
             .expect("a free loopback port");
@@ -69,7 +69,7 @@ impl Scripted {
     }
 
     /// Like `start`, on an existing listener, so that the script can refer to its address.
-    pub fn serve(listener: TcpListener, script: impl IntoIterator<Item = Act>) -> Scripted {
+    pub(crate) fn serve(listener: TcpListener, script: impl IntoIterator<Item = Act>) -> Scripted {
         let address = listener.local_addr().expect("it is bound");
         let (seen, closed) = (Arc::default(), Arc::new(Notify::new()));
         let actor = Actor {
@@ -87,7 +87,7 @@ impl Scripted {
     }
 
     /// The requests read so far: `METHOD path [session/number] body`.
-    pub fn requests(&self) -> Vec<String> {
+    pub(crate) fn requests(&self) -> Vec<String> {
         self.seen
             .lock()
             .expect("the lock is not poisoned")
@@ -96,7 +96,7 @@ impl Scripted {
     }
 
     /// The connections accepted so far.
-    pub fn connections(&self) -> usize {
+    pub(crate) fn connections(&self) -> usize {
         self.seen
             .lock()
             .expect("the lock is not poisoned")

@@ -7,9 +7,11 @@ mod session;
 mod shape;
 mod table;
 
-pub use dialect::{Dialect, Isolation, Promise};
+pub(crate) use dialect::{Dialect, Isolation, Promise};
 pub(crate) use pool::{Pool, Routing};
 pub use script::{Script, Statement};
 pub(crate) use session::{Session, Step, finish};
-pub use shape::{Ids, Lists, ReadBy, Shape, Upsert};
+pub(crate) use shape::{Ids, Shape};
+#[cfg(test)]
+pub(crate) use shape::{Lists, ReadBy, Upsert};
 pub(crate) use table::{Id, Syntax};

@@ -42,7 +42,11 @@ impl Wire {
     ///
     /// # Errors
     /// Fails if it cannot connect in time. Nothing was sent in that case.
-    pub async fn open(connector: &Connector, address: SocketAddr, until: Instant) -> Result<Self> {
+    pub(crate) async fn open(
+        connector: &Connector,
+        address: SocketAddr,
+        until: Instant,
+    ) -> Result<Self> {
         Ok(Wire {
             address,
             stream: connect_in_time(connector, address, until).await?,
@@ -52,7 +56,7 @@ impl Wire {
     }
 
     /// Returns whether the connection is open and has no unsolicited input.
-    pub fn is_idle(&mut self) -> bool {
+    pub(crate) fn is_idle(&mut self) -> bool {
         self.buffer.is_empty() && self.stream.is_idle()
     }
 
@@ -60,7 +64,7 @@ impl Wire {
     ///
     /// # Errors
     /// Fails on an I/O error or a timeout. Some bytes may have been sent.
-    pub async fn send(&mut self, bytes: &[u8], until: Instant) -> Result<()> {
+    pub(crate) async fn send(&mut self, bytes: &[u8], until: Instant) -> Result<()> {
         let sent = async {
             self.stream.write_all(bytes).await?;
             self.stream.flush().await
@@ -77,7 +81,7 @@ impl Wire {
     ///
     /// # Errors
     /// Fails on a timeout, a closed or broken connection, or an invalid or oversized response.
-    pub async fn receive<T>(
+    pub(crate) async fn receive<T>(
         &mut self,
         until: Instant,
         mut parse: impl FnMut(&[u8]) -> Result<Option<(T, usize)>>,

@@ -2,10 +2,10 @@
 
 mod daemon;
 mod proxy;
-pub mod wire;
+pub(crate) mod wire;
 
-pub use daemon::{Daemon, free_ports, program};
-pub use proxy::Proxy;
+pub(crate) use daemon::{Daemon, free_ports, program};
+pub(crate) use proxy::Proxy;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -18,10 +18,10 @@ use crate::clients::Node;
 use crate::operation::{Completion, Invocation, Outcome};
 
 /// A timeout that no test reaches.
-pub const NEVER_MS: u64 = 60_000;
+pub(crate) const NEVER_MS: u64 = 60_000;
 
 /// Nodes n1, n2, … at these addresses.
-pub fn nodes(addresses: &[SocketAddr]) -> Arc<[Node]> {
+pub(crate) fn nodes(addresses: &[SocketAddr]) -> Arc<[Node]> {
     let node = |(place, &address): (usize, &SocketAddr)| {
         let name = format!("n{}", place + 1).into();
         Node { name, address }
@@ -30,7 +30,7 @@ pub fn nodes(addresses: &[SocketAddr]) -> Arc<[Node]> {
 }
 
 /// An operation on the key `k`.
-pub fn invocation(f: &str, value: impl Into<Value>) -> Invocation {
+pub(crate) fn invocation(f: &str, value: impl Into<Value>) -> Invocation {
     Invocation {
         f: f.into(),
         key: Some("k".into()),
@@ -39,7 +39,7 @@ pub fn invocation(f: &str, value: impl Into<Value>) -> Invocation {
 }
 
 /// A transaction of these steps, as JSON.
-pub fn transaction(steps: &str) -> Invocation {
+pub(crate) fn transaction(steps: &str) -> Invocation {
     Invocation {
         f: "txn".into(),
         key: None,
@@ -49,7 +49,7 @@ pub fn transaction(steps: &str) -> Invocation {
 
 /// Runs concurrent transactions that each read a list and append to it. Checks that the final list
 /// has every acknowledged element exactly once, and no failed one.
-pub async fn append_together(mut clients: Vec<Box<dyn Client>>) {
+pub(crate) async fn append_together(mut clients: Vec<Box<dyn Client>>) {
     const EACH: usize = 30;
     let count = clients.len();
     let append = async |client: &mut Box<dyn Client>, number: usize| {
@@ -89,12 +89,12 @@ pub async fn append_together(mut clients: Vec<Box<dyn Client>>) {
 }
 
 /// Builds the argument of a compare-and-set.
-pub fn pair(old: impl Into<Value>, new: impl Into<Value>) -> Value {
+pub(crate) fn pair(old: impl Into<Value>, new: impl Into<Value>) -> Value {
     Value::List(vec![old.into(), new.into()])
 }
 
 /// Returns an address that refuses connections.
-pub async fn refusing() -> SocketAddr {
+pub(crate) async fn refusing() -> SocketAddr {
     let socket = TcpSocket::new_v4().expect("a socket");
     (socket.bind(([127, 0, 0, 1], 0).into())).expect("a free loopback port");
     let address = socket.local_addr().expect("it is bound");
@@ -104,7 +104,7 @@ pub async fn refusing() -> SocketAddr {
 }
 
 /// Formats a completion as `ok VALUE`, `fail WHY` or `info WHY`, followed by its path, if any.
-pub fn short(completion: &Completion) -> String {
+pub(crate) fn short(completion: &Completion) -> String {
     let error = completion.error.as_deref().unwrap_or_default();
     let path = completion.path.join(" ");
     let path = if path.is_empty() {

@@ -27,7 +27,6 @@ use unverified::Unverified;
 
 /// What a client trusts and shows. Certificates and keys are in PEM.
 #[derive(Clone, Default)]
-#[non_exhaustive]
 pub struct Trust {
     /// The certificates of the authorities. With `None`, any server is accepted.
     pub authority: Option<String>,

@@ -50,7 +50,7 @@ impl<'a> Transaction<'a> {
     ///
     /// # Errors
     /// Fails unless it is a list of valid steps for `data`.
-    pub fn new(data: Data, value: &'a Value) -> Result<Self> {
+    pub(crate) fn new(data: Data, value: &'a Value) -> Result<Self> {
         let steps = value
             .as_list()
             .ok_or_else(|| Error::failed("a transaction without steps"))?;
@@ -75,13 +75,13 @@ impl<'a> Transaction<'a> {
     }
 
     /// Whether it changes nothing.
-    pub fn is_read(&self) -> bool {
+    pub(crate) fn is_read(&self) -> bool {
         let mut acts = self.steps.iter().map(|step| &step.act);
         acts.all(|act| matches!(act, Act::ReadList | Act::ReadNumber))
     }
 
     /// Returns the read set, without duplicates. It omits keys overwritten before they are read.
-    pub fn depends_on(&self) -> Vec<&'a str> {
+    pub(crate) fn depends_on(&self) -> Vec<&'a str> {
         let (mut needed, mut written) = (BTreeSet::new(), BTreeSet::new());
         for step in &self.steps {
             match step.act {
@@ -101,7 +101,7 @@ impl<'a> Transaction<'a> {
     ///
     /// # Errors
     /// Returns a definite failure if a key has a value that no client of this run writes.
-    pub fn on(&self, held: BTreeMap<&'a str, String>) -> Result<Applied<'a>, Effect> {
+    pub(crate) fn on(&self, held: BTreeMap<&'a str, String>) -> Result<Applied<'a>, Effect> {
         let mut texts = held;
         let mut written = BTreeSet::new();
         let mut result = Vec::with_capacity(self.steps.len());

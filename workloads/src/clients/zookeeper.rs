@@ -51,7 +51,7 @@ use session::{BAD_VERSION, Kind, NO_NODE, NODE_EXISTS, Reply, RequestError, Sess
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-pub struct ZookeeperOptions {
+pub(crate) struct ZookeeperOptions {
     /// The data type of the znodes. Set by the workload.
     #[serde(skip)]
     pub data: Data,
@@ -130,7 +130,7 @@ const ANY_VERSION: i32 = -1;
 
 /// A client of ZooKeeper.
 #[derive(Debug)]
-pub struct Zookeeper {
+pub(crate) struct Zookeeper {
     options: ZookeeperOptions,
     route: Route,
     session: Session,
@@ -144,7 +144,7 @@ type Step<T> = Result<T, Effect>;
 
 impl Zookeeper {
     /// Creates client number `client` for a run with this seed and these nodes.
-    pub fn new(seed: u64, client: u32, nodes: Arc<[Node]>, options: ZookeeperOptions) -> Self {
+    fn new(seed: u64, client: u32, nodes: Arc<[Node]>, options: ZookeeperOptions) -> Self {
         Zookeeper {
             route: Route::new(seed, client, nodes, options.fail_pause_ms),
             session: new_session(&options),

@@ -62,7 +62,7 @@ struct Seen {
 }
 
 impl Mixed {
-    pub fn new(recipe: &'static Recipe, seed: u64, client: u32, options: &Options) -> Self {
+    pub(crate) fn new(recipe: &'static Recipe, seed: u64, client: u32, options: &Options) -> Self {
         Mixed {
             recipe,
             weights: Weights::new(recipe.weights),

@@ -26,7 +26,12 @@ pub(crate) struct Transactions {
 
 impl Transactions {
     /// `write` is the name of a step that writes.
-    pub fn new(write: &'static str, seed: u64, client: u32, options: TransactionOptions) -> Self {
+    pub(crate) fn new(
+        write: &'static str,
+        seed: u64,
+        client: u32,
+        options: TransactionOptions,
+    ) -> Self {
         Transactions {
             stream: Stream::new(seed, Purpose::Client, client),
             options,

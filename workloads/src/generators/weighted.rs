@@ -46,7 +46,7 @@ pub(crate) struct Weighted {
 }
 
 impl Weighted {
-    pub fn new(
+    pub(crate) fn new(
         weights: &[(&str, u64)],
         argument: fn(&str, &mut Draw) -> Value,
         has_keys: bool,

@@ -14,7 +14,7 @@ use super::over_kv::{append_word, read_words};
 use crate::data::Data;
 
 /// Appends, and reads of the whole list.
-pub static APPEND: WorkloadKind = WorkloadKind {
+pub(crate) static APPEND: WorkloadKind = WorkloadKind {
     name: "append",
     draws: Draws::ByWeight {
         weights: &[("append", 50), ("read", 50)],

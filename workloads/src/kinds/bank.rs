@@ -16,12 +16,12 @@ use super::over_kv::{Plan, Step};
 use crate::data::Data;
 
 /// The number of accounts in a bank. They are numbered from 0.
-pub const ACCOUNTS: u64 = 8;
+pub(crate) const ACCOUNTS: u64 = 8;
 /// The initial balance of each account.
-pub const INITIAL_BALANCE: i64 = 10;
+pub(crate) const INITIAL_BALANCE: i64 = 10;
 
 /// Transfers, and reads of all balances.
-pub static BANK: WorkloadKind = WorkloadKind {
+pub(crate) static BANK: WorkloadKind = WorkloadKind {
     name: "bank",
     draws: Draws::ByWeight {
         weights: &[("transfer", 55), ("read", 45)],

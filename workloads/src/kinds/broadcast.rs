@@ -12,7 +12,7 @@ use super::descriptor::{Draws, Reads, WorkloadKind};
 use super::over_kv::{append_word, read_words};
 
 /// Broadcasts, and reads of all delivered messages.
-pub static BROADCAST: WorkloadKind = WorkloadKind {
+pub(crate) static BROADCAST: WorkloadKind = WorkloadKind {
     name: "broadcast",
     draws: Draws::ByWeight {
         weights: &[("broadcast", 50), ("read", 50)],

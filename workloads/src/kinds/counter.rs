@@ -14,7 +14,7 @@ use super::over_kv::{Plan, Step, number};
 use crate::data::Data;
 
 /// Adds, and reads of the sum.
-pub static COUNTER: WorkloadKind = WorkloadKind {
+pub(crate) static COUNTER: WorkloadKind = WorkloadKind {
     name: "counter",
     draws: Draws::ByWeight {
         weights: &[("add", 50), ("read", 50)],

@@ -19,7 +19,7 @@ use crate::operation::{Invocation, Outcome};
 use crate::workload::{Context, Generator};
 
 /// Sends and polls.
-pub static KAFKA: WorkloadKind = WorkloadKind {
+pub(crate) static KAFKA: WorkloadKind = WorkloadKind {
     name: "kafka",
     draws: Draws::Generator {
         operations: &[SEND, POLL],

@@ -12,7 +12,7 @@ use super::descriptor::{Draws, Reads, WorkloadKind};
 use super::over_kv::{Plan, Step, word};
 
 /// Campaigns and leader queries.
-pub static LEADER_ELECTION: WorkloadKind = WorkloadKind {
+pub(crate) static LEADER_ELECTION: WorkloadKind = WorkloadKind {
     name: "leader-election",
     draws: Draws::ByWeight {
         weights: &[("campaign", 40), ("leader", 60)],

@@ -23,7 +23,7 @@ use crate::operation::{Invocation, Outcome};
 use crate::workload::{Context, Generator};
 
 /// Acquires and releases. An acquire returns only whether it succeeded.
-pub static LOCK: WorkloadKind = WorkloadKind {
+pub(crate) static LOCK: WorkloadKind = WorkloadKind {
     name: "lock",
     draws: Draws::Generator {
         operations: &["acquire", "release"],
@@ -41,7 +41,7 @@ pub static LOCK: WorkloadKind = WorkloadKind {
 };
 
 /// Acquires and releases. An acquire returns a token that is larger than all earlier ones.
-pub static FENCED_LOCK: WorkloadKind = WorkloadKind {
+pub(crate) static FENCED_LOCK: WorkloadKind = WorkloadKind {
     name: "fenced-lock",
     draws: Draws::Generator {
         operations: &["acquire", "release", "write"],

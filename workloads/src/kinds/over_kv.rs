@@ -23,7 +23,9 @@ pub(crate) enum Plan {
 
 impl Plan {
     /// Plans a loop of `get` and `cas` on the operation's key.
-    pub fn change(change: impl Fn(Option<&str>) -> Option<Step> + Send + Sync + 'static) -> Self {
+    pub(crate) fn change(
+        change: impl Fn(Option<&str>) -> Option<Step> + Send + Sync + 'static,
+    ) -> Self {
         let change = Box::new(change);
         Plan::Change { key: None, change }
     }

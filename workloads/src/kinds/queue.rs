@@ -16,7 +16,7 @@ use super::over_kv::{Plan, Step, append_word, element};
 use crate::data::Data;
 
 /// Enqueues and dequeues.
-pub static QUEUE: WorkloadKind = WorkloadKind {
+pub(crate) static QUEUE: WorkloadKind = WorkloadKind {
     name: "queue",
     draws: Draws::ByWeight {
         weights: &[("enqueue", 52), ("dequeue", 48)],

@@ -14,7 +14,7 @@ use super::over_kv::{append_word, read_words};
 use crate::data::Data;
 
 /// Adds, and reads of the whole set.
-pub static SET: WorkloadKind = WorkloadKind {
+pub(crate) static SET: WorkloadKind = WorkloadKind {
     name: "set",
     draws: Draws::ByWeight {
         weights: &[("add", 50), ("read", 50)],

@@ -12,10 +12,10 @@ use super::over_kv::{Plan, Step, number};
 
 /// The number of keys that issue ids over a key-value store. They issue disjoint ids, and spread
 /// the contention.
-pub const NUMBERS: u64 = 4;
+const NUMBERS: u64 = 4;
 
 /// Requests for new ids.
-pub static UNIQUE_IDS: WorkloadKind = WorkloadKind {
+pub(crate) static UNIQUE_IDS: WorkloadKind = WorkloadKind {
     name: "unique-ids",
     draws: Draws::ByWeight {
         weights: &[("generate", 1)],

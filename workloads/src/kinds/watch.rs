@@ -21,7 +21,7 @@ use crate::operation::{Invocation, Outcome};
 use crate::workload::{Context, Generator};
 
 /// Puts and watches.
-pub static WATCH: WorkloadKind = WorkloadKind {
+pub(crate) static WATCH: WorkloadKind = WorkloadKind {
     name: "watch",
     draws: Draws::Generator {
         operations: &["put", "watch"],

@@ -34,7 +34,7 @@ pub(super) struct Named<'a> {
 
 impl Named<'_> {
     /// Formats the counts of the outcomes.
-    pub fn line(&self) -> String {
+    pub(crate) fn line(&self) -> String {
         let outcomes = [
             (self.acknowledged, "acknowledged"),
             (self.count - self.acknowledged - self.unknown, "failed"),

@@ -93,12 +93,12 @@ impl<'a> Contents<'a> {
     }
 
     /// Returns the sends of a message that did not fail.
-    pub fn sends(&self, message: &Value) -> &[&'a Op] {
+    pub(crate) fn sends(&self, message: &Value) -> &[&'a Op] {
         self.messages.get(message).map_or(&[], |it| &it.sends)
     }
 
     /// Returns the only operation that a message can have come from.
-    pub fn writer(&self, message: &Value) -> Option<&'a Op> {
+    pub(crate) fn writer(&self, message: &Value) -> Option<&'a Op> {
         let message = self.messages.get(message)?;
         match message.sends[..] {
             [] => message.failed,
@@ -108,7 +108,7 @@ impl<'a> Contents<'a> {
     }
 
     /// Returns the offset of an entry, which other operations may tell if it does not.
-    pub fn offset_of(&self, entry: Entry<'_>) -> Option<i64> {
+    pub(crate) fn offset_of(&self, entry: Entry<'_>) -> Option<i64> {
         entry.offset.or_else(|| {
             let message = self.messages.get(entry.message)?;
             let first = message.places.keys().next().copied();
@@ -117,7 +117,7 @@ impl<'a> Contents<'a> {
     }
 
     /// Returns the offset of a send. That of a transaction that may have aborted means nothing.
-    pub fn offset_of_send(&self, send: &Send<'_>) -> Option<i64> {
+    pub(crate) fn offset_of_send(&self, send: &Send<'_>) -> Option<i64> {
         match send.op.outcome {
             Outcome::Ok => self.offset_of(send.entry),
             Outcome::Fail if !self.sends(send.message).is_empty() => None,
@@ -126,7 +126,7 @@ impl<'a> Contents<'a> {
     }
 
     /// Returns whether a successful poll returned what was sent.
-    pub fn is_polled(&self, sent: Entry<'_>) -> bool {
+    pub(crate) fn is_polled(&self, sent: Entry<'_>) -> bool {
         let Some(message) = self.messages.get(sent.message) else {
             return false;
         };

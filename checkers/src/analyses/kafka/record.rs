@@ -17,7 +17,7 @@ pub(super) enum Form {
 
 impl Form {
     /// Chooses between the two names of a finding.
-    pub fn name(self, own: &'static str, jepsen: &'static str) -> &'static str {
+    pub(crate) fn name(self, own: &'static str, jepsen: &'static str) -> &'static str {
         match self {
             Form::Own => own,
             Form::Jepsen => jepsen,
@@ -26,7 +26,7 @@ impl Form {
 
     /// Returns what identifies a log. In Jepsen's form 4 and "4" are one log: JSON has only texts
     /// as the keys of a poll, and Maelstrom writes both.
-    pub fn identity(self, key: &Value) -> Value {
+    pub(crate) fn identity(self, key: &Value) -> Value {
         let text = key.as_text().filter(|_| self == Form::Jepsen);
         let is_plain = |text: &&str| *text == "0" || !text.starts_with(['0', '+', '-']);
         let number = text.filter(is_plain).and_then(|text| text.parse().ok());
@@ -42,7 +42,7 @@ pub(super) struct Record<'a> {
 }
 
 impl<'a> Record<'a> {
-    pub fn new(form: Form) -> Self {
+    pub(crate) fn new(form: Form) -> Self {
         Record {
             form,
             logs: BTreeMap::new(),
@@ -50,7 +50,7 @@ impl<'a> Record<'a> {
         }
     }
 
-    pub fn log(&mut self, key: &'a Value) -> &mut Log<'a> {
+    pub(crate) fn log(&mut self, key: &'a Value) -> &mut Log<'a> {
         let new = || Log {
             key,
             sends: Vec::new(),
@@ -105,7 +105,7 @@ pub(super) struct Entry<'a> {
 
 impl<'a> Entry<'a> {
     /// Reads `[offset message]`, where the offset may be nil.
-    pub fn read(value: &'a Value) -> Option<Self> {
+    pub(crate) fn read(value: &'a Value) -> Option<Self> {
         match value.as_list()? {
             [offset @ (Value::Int(_) | Value::Nil), message] => Some(Entry {
                 offset: offset.as_int(),
@@ -115,7 +115,7 @@ impl<'a> Entry<'a> {
         }
     }
 
-    pub fn without_offset(message: &'a Value) -> Self {
+    pub(crate) fn without_offset(message: &'a Value) -> Self {
         let offset = None;
         Entry { offset, message }
     }

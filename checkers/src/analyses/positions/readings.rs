@@ -43,7 +43,7 @@ pub(super) struct Ledger {
 }
 
 impl Ledger {
-    pub fn add(&mut self, found: Contradiction) {
+    pub(crate) fn add(&mut self, found: Contradiction) {
         let count = self.counts.entry(found.0).or_default();
         *count += 1;
         self.kept.extend((*count <= KEPT_MAX).then_some(found));
@@ -53,7 +53,7 @@ impl Ledger {
 impl Readings {
     /// Records a contradiction of the documented reading, and whether it also holds if reads report
     /// states, and if positions are counted by key.
-    pub fn note(&mut self, found: Contradiction, if_states: bool, if_by_key: bool) {
+    pub(crate) fn note(&mut self, found: Contradiction, if_states: bool, if_by_key: bool) {
         self.documented.add(found);
         if if_states {
             self.states.add(found);
@@ -62,13 +62,13 @@ impl Readings {
     }
 
     /// Records a read whose position looks like `as_of`.
-    pub fn note_as_of_like_read(&mut self, number: u32) {
+    pub(crate) fn note_as_of_like_read(&mut self, number: u32) {
         let is_new = self.last_as_of_like_read.replace(number) != Some(number);
         self.as_of_like_reads += u64::from(is_new);
     }
 
     /// Records whether a change was in order with a preceding change of another key.
-    pub fn vote(&mut self, is_in_order: bool) {
+    pub(crate) fn vote(&mut self, is_in_order: bool) {
         self.in_order += u64::from(is_in_order);
         self.out_of_order += u64::from(!is_in_order);
         // With per-key counters, at least half would be out of order.
@@ -77,31 +77,31 @@ impl Readings {
     }
 
     /// Returns the first contradiction to report, if every reading is contradicted.
-    pub fn violation(&self) -> Option<&Contradiction> {
+    pub(crate) fn violation(&self) -> Option<&Contradiction> {
         let is_certain = !self.may_reads_be_states() && self.rules_out_key_counters;
         is_certain.then(|| self.likely().kept.first())?
     }
 
     /// Returns whether the history is consistent if the positions of reads mean `as_of`.
-    pub fn may_reads_be_states(&self) -> bool {
+    pub(crate) fn may_reads_be_states(&self) -> bool {
         !self.has_distinct_as_of && self.states.kept.is_empty()
     }
 
     /// Returns whether positions look like per-key counters and nothing rules that out.
-    pub fn seem_counted_by_key(&self) -> bool {
+    pub(crate) fn seem_counted_by_key(&self) -> bool {
         let are_many = self.out_of_order >= 3 && self.out_of_order * 2 >= self.in_order;
         let are_small = self.out_of_order > 0 && !self.is_above_count;
         !self.rules_out_key_counters && (are_many || are_small)
     }
 
     /// Returns whether treating the positions of reads as `as_of` leaves fewer contradictions.
-    pub fn are_reads_likely_states(&self) -> bool {
+    pub(crate) fn are_reads_likely_states(&self) -> bool {
         let total = |ledger: &Ledger| ledger.counts.values().sum::<u64>();
         !self.has_distinct_as_of && total(&self.states) < total(&self.documented)
     }
 
     /// Returns the contradictions to report: those of the more likely reading.
-    pub fn likely(&self) -> &Ledger {
+    pub(crate) fn likely(&self) -> &Ledger {
         match self.are_reads_likely_states() {
             true => &self.states,
             false => &self.documented,

@@ -18,7 +18,7 @@ const NO_TIME: u64 = u64::MAX;
 
 /// A response, with its operation, time and node.
 #[derive(Debug, Clone, Copy)]
-pub struct Response {
+pub(crate) struct Response {
     at_ns: u64,
     /// The value written, added or read.
     pub value: Packed,
@@ -38,27 +38,27 @@ pub struct Response {
 
 /// A position and the response that reported it.
 #[derive(Debug, Clone, Copy)]
-pub struct Mark {
-    pub position: u64,
-    pub by: Response,
+pub(crate) struct Mark {
+    pub(crate) position: u64,
+    pub(crate) by: Response,
 }
 
 impl Mark {
     /// Takes the position as that of the whole state.
-    pub fn of_state(mut self) -> Mark {
+    pub(crate) fn of_state(mut self) -> Mark {
         self.by.is_state = true;
         self
     }
 }
 
 /// The kind of a contradiction, and the earlier and the later mark that cannot both be right.
-pub type Contradiction = (&'static str, Mark, Mark);
+pub(crate) type Contradiction = (&'static str, Mark, Mark);
 
 /// Interns the values, keys and names of responses.
 #[derive(Debug, Default)]
-pub struct Words {
+pub(crate) struct Words {
     /// Used only for its value table. It holds no events.
-    pub values: Events,
+    pub(crate) values: Events,
     /// Nil stands for no key.
     keys: IndexSet<Packed, FxBuildHasher>,
     names: IndexSet<String, FxBuildHasher>,
@@ -66,18 +66,18 @@ pub struct Words {
 
 impl Words {
     /// Interns a key and returns its number.
-    pub fn key(&mut self, key: Option<&Value>) -> u32 {
+    pub(crate) fn key(&mut self, key: Option<&Value>) -> u32 {
         let key = key.map_or(Packed::NIL, |key| self.values.pack(key));
         self.keys.insert_full(key).0 as u32
     }
 
     /// Returns the key of a response, or nil.
-    pub fn key_of(&self, response: &Response) -> Value {
+    pub(crate) fn key_of(&self, response: &Response) -> Value {
         self.values.value_of(self.keys[response.key as usize])
     }
 
     /// Builds the response record for a completion event, as yet without a value.
-    pub fn response(&mut self, event: &Event, number: u32, key: u32) -> Response {
+    pub(crate) fn response(&mut self, event: &Event, number: u32, key: u32) -> Response {
         let has_time = event.time_ns != event.index;
         Response {
             at_ns: if has_time { event.time_ns } else { NO_TIME },
@@ -100,14 +100,14 @@ impl Words {
     }
 
     /// Returns the approximate memory use in bytes.
-    pub fn bytes(&self) -> usize {
+    pub(crate) fn bytes(&self) -> usize {
         // An entry has a hash and an index besides its item.
         let entries = self.keys.len() + self.names.len();
         self.values.heap_bytes() + entries * size_of::<(Packed, u64, usize)>()
     }
 
     /// Formats a contradiction, such as `key "k": the writes of 17 and 21 …`.
-    pub fn message(&self, found: &Contradiction) -> String {
+    pub(crate) fn message(&self, found: &Contradiction) -> String {
         match self.describe(found) {
             (Value::Nil, text) => text,
             (key, text) => format!("key {key}: {text}"),
@@ -115,7 +115,7 @@ impl Words {
     }
 
     /// Returns the key that both operations share, or nil, and the rest of the message.
-    pub fn describe(&self, &(kind, earlier, later): &Contradiction) -> (Value, String) {
+    pub(crate) fn describe(&self, &(kind, earlier, later): &Contradiction) -> (Value, String) {
         let (known, position) = (earlier.position, later.position);
         let both = [&earlier.by, &later.by];
         let is_one_key = earlier.by.key == later.by.key;

@@ -37,7 +37,7 @@ pub(super) enum Difference<'a> {
 
 impl Difference<'_> {
     /// Counts the nodes that are only behind.
-    pub fn laggards(&self) -> u64 {
+    pub(crate) fn laggards(&self) -> u64 {
         match self {
             Difference::Advancing(nodes) | Difference::Stuck(nodes, _) => nodes.len() as u64,
             Difference::Diverged(..) | Difference::Unplaced => 0,
@@ -47,7 +47,7 @@ impl Difference<'_> {
 
 impl<'a> Digests<'a> {
     /// Groups the nodes by digest. There are no groups if the run requested no digests.
-    pub fn of(rest: &'a Rest) -> Self {
+    pub(crate) fn of(rest: &'a Rest) -> Self {
         let reported = texts(&rest.digests);
         let mut groups: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         for (node, digest) in &reported {
@@ -69,7 +69,7 @@ impl<'a> Digests<'a> {
     }
 
     /// Returns `None` if all digests are equal.
-    pub fn difference(&self) -> Option<Difference<'a>> {
+    pub(crate) fn difference(&self) -> Option<Difference<'a>> {
         self.groups.get(1)?;
         // A node that moves may have told its digest and its position at different moments.
         let at_rest = |group: &[&'a str]| {
@@ -94,7 +94,7 @@ impl<'a> Digests<'a> {
     }
 
     /// Describes the difference in a sentence.
-    pub fn describe(&self, difference: &Difference<'_>) -> String {
+    pub(crate) fn describe(&self, difference: &Difference<'_>) -> String {
         let when = format!("{:.1} s after the last change", self.quiet_ms as f64 / 1e3);
         let placed = |node: &&str| format!("{node} at position {}", self.positions[node]);
         match difference {
@@ -122,7 +122,7 @@ impl<'a> Digests<'a> {
     }
 
     /// Returns the detail lines for the report.
-    pub fn lines(&self) -> Vec<String> {
+    pub(crate) fn lines(&self) -> Vec<String> {
         let line = |(node, digest): &(&str, &str)| format!("digest of {node}: {digest}");
         let mut lines = match &self.groups[..] {
             [all] if all.len() > 1 => vec![format!("the digests of {} are equal", listed(all))],

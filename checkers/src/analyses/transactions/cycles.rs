@@ -37,7 +37,7 @@ pub(super) struct Link {
 }
 
 impl Link {
-    pub fn new(from: u32, to: u32, kind: EdgeKind, key: u32) -> Self {
+    pub(crate) fn new(from: u32, to: u32, kind: EdgeKind, key: u32) -> Self {
         Link {
             from,
             to,
@@ -175,7 +175,7 @@ pub(super) struct Search<'g> {
 }
 
 impl<'g> Search<'g> {
-    pub fn new(view: &'g View<'g>) -> Self {
+    pub(crate) fn new(view: &'g View<'g>) -> Self {
         Search {
             view,
             components: 0,
@@ -187,7 +187,7 @@ impl<'g> Search<'g> {
     }
 
     /// Finds a short cycle in a component, preferring few `rw` edges.
-    pub fn cycle(&mut self, component: &[u32]) -> Vec<Link> {
+    pub(crate) fn cycle(&mut self, component: &[u32]) -> Vec<Link> {
         self.visits = 0;
         self.components += 1;
         for node in component {

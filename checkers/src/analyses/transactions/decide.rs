@@ -46,7 +46,7 @@ pub(super) struct Decisions<'d, 'a> {
 }
 
 impl<'d, 'a> Decisions<'d, 'a> {
-    pub fn new(
+    pub(crate) fn new(
         txns: &'d Txns<'a>,
         graph: &'d Graph,
         versions: &'d dyn Versions,
@@ -75,7 +75,7 @@ impl<'d, 'a> Decisions<'d, 'a> {
 
     /// Decides the wanted models, then the others, and reports why models are broken. If it
     /// `is_brief` and only weak models are wanted, it stops once they hold.
-    pub fn decide_all(&mut self, is_brief: bool, report: &mut Report) {
+    pub(crate) fn decide_all(&mut self, is_brief: bool, report: &mut Report) {
         let mut demands = Vec::from_iter(report.models().iter().map(|it| it.demand()));
         // Strongest first: if a model holds, the weaker ones need no check. Strong snapshot
         // isolation waits, because a violation of a weaker form would explain its own.
@@ -106,7 +106,7 @@ impl<'d, 'a> Decisions<'d, 'a> {
     }
 
     /// Returns the status of a model, using the results of stronger and weaker models too.
-    pub fn ruling(&self, demand: Demand) -> Ruling {
+    pub(crate) fn ruling(&self, demand: Demand) -> Ruling {
         // Pram has read-atomic's rule for each process, but not its one order for all of them.
         let needs_one_order = self.wanted.contains(&demand) && !demand.is_by_process();
         let proves = |holding: &Demand| {

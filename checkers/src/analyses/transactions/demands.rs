@@ -97,12 +97,12 @@ impl Guarantee {
     }
 
     /// Returns whether each process may see the writes to a register in an order of its own.
-    pub fn is_by_process(self) -> bool {
+    pub(crate) fn is_by_process(self) -> bool {
         (Guarantee::OwnWrites..=Guarantee::Causal).contains(&self)
     }
 
     /// Returns the name of the anomaly that violates this guarantee.
-    pub fn anomaly(self) -> &'static str {
+    pub(crate) fn anomaly(self) -> &'static str {
         match self {
             Guarantee::OwnSteps => "unseen-own-write",
             Guarantee::AtomicView => "vanished-transaction",
@@ -136,7 +136,7 @@ pub(super) struct Demand {
 }
 
 impl Demand {
-    pub fn new(level: Level, order: Order) -> Self {
+    pub(crate) fn new(level: Level, order: Order) -> Self {
         Demand {
             level,
             order,
@@ -144,7 +144,7 @@ impl Demand {
         }
     }
 
-    pub fn guaranteed(guarantee: Guarantee) -> Self {
+    pub(crate) fn guaranteed(guarantee: Guarantee) -> Self {
         let order = match guarantee {
             Guarantee::SessionView | Guarantee::SessionAtomic | Guarantee::Convergent => {
                 Order::Process
@@ -158,16 +158,16 @@ impl Demand {
     }
 
     /// Returns whether it has a guarantee under which processes may disagree on the commit order.
-    pub fn is_by_process(self) -> bool {
+    pub(crate) fn is_by_process(self) -> bool {
         self.guarantee.is_some_and(Guarantee::is_by_process)
     }
 
-    pub fn has_sessions(self) -> bool {
+    pub(crate) fn has_sessions(self) -> bool {
         self.order == Order::Process || self.is_by_process()
     }
 
     /// Returns whether this demand is at least as strong as `other`.
-    pub fn implies(self, other: Demand) -> bool {
+    pub(crate) fn implies(self, other: Demand) -> bool {
         let guarantees = |wanted: Guarantee| match self.level {
             Level::Uncommitted | Level::Committed => {
                 self.guarantee.is_some_and(|own| own.includes(wanted))
@@ -183,7 +183,7 @@ impl Demand {
     }
 
     /// Returns the weakest demand that forbids this anomaly.
-    pub fn against(anomaly: &str) -> Demand {
+    pub(crate) fn against(anomaly: &str) -> Demand {
         let (name, order) = match anomaly.rsplit_once('-') {
             Some((name, "process")) => (name, Order::Process),
             Some((name, "realtime")) => (name, Order::Realtime),

@@ -109,7 +109,12 @@ fn derived(pairs: &Pairs) -> Derived {
 
 impl Evidence {
     /// Converts the evidence against `demand` into cycles for the report.
-    pub fn cycles(&self, graph: &Graph, reads_from: &ReadsFrom, demand: Demand) -> Vec<Vec<Link>> {
+    pub(crate) fn cycles(
+        &self,
+        graph: &Graph,
+        reads_from: &ReadsFrom,
+        demand: Demand,
+    ) -> Vec<Vec<Link>> {
         let why = |from, to| reads_from.path(graph, from, to, demand.has_sessions());
         let (pairs, order, components) = match self {
             Evidence::Cyclic(pairs, order, components) => (pairs, order, components),

@@ -21,18 +21,18 @@ const KIND_BITS: u32 = 2;
 const KINDS: [EdgeKind; 4] = [EdgeKind::Ww, EdgeKind::Wr, EdgeKind::Rw, EdgeKind::Process];
 
 impl Edge {
-    pub fn new(to: u32, kind: EdgeKind, key: u32) -> Self {
+    pub(crate) fn new(to: u32, kind: EdgeKind, key: u32) -> Self {
         Edge {
             to,
             label: key << KIND_BITS | kind as u32,
         }
     }
 
-    pub fn kind(self) -> EdgeKind {
+    pub(crate) fn kind(self) -> EdgeKind {
         KINDS[(self.label & 3) as usize]
     }
 
-    pub fn key(self) -> u32 {
+    pub(crate) fn key(self) -> u32 {
         self.label >> KIND_BITS
     }
 }
@@ -59,7 +59,11 @@ pub(super) struct Graph {
 
 impl Graph {
     /// Builds a graph from the edges that `each` emits. Calls `each` twice.
-    pub fn new(txns: &Txns<'_>, hubs: u32, each: impl Fn(&mut dyn FnMut(u32, Edge))) -> Self {
+    pub(crate) fn new(
+        txns: &Txns<'_>,
+        hubs: u32,
+        each: impl Fn(&mut dyn FnMut(u32, Edge)),
+    ) -> Self {
         let previous = previous(txns);
         let edges = Groups::new(txns.len() + hubs as usize, |add| {
             each(&mut |from, edge| {
@@ -81,12 +85,12 @@ impl Graph {
     }
 
     /// Returns a transaction's last completed predecessor in its process, or [`NEVER`].
-    pub fn previous(&self, txn: u32) -> u32 {
+    pub(crate) fn previous(&self, txn: u32) -> u32 {
         self.previous[txn as usize]
     }
 
     /// Returns the acknowledged transactions of each session, in order.
-    pub fn sessions(&self, txns: &Txns<'_>) -> Vec<Vec<u32>> {
+    pub(crate) fn sessions(&self, txns: &Txns<'_>) -> Vec<Vec<u32>> {
         let mut firsts = Vec::from_iter(0..self.txns);
         grouped(txns.acknowledged().map(|txn| {
             if self.previous(txn) != NEVER && txns.get(txn).ended != NEVER {
@@ -161,7 +165,7 @@ pub(super) enum Node {
 }
 
 impl<'g> View<'g> {
-    pub fn new(graph: &'g Graph, derived: &'g Derived, demand: Demand) -> Self {
+    pub(crate) fn new(graph: &'g Graph, derived: &'g Derived, demand: Demand) -> Self {
         View {
             graph,
             derived,
@@ -170,17 +174,17 @@ impl<'g> View<'g> {
     }
 
     /// Returns whether transactions have separate start and commit nodes.
-    pub fn is_split(&self) -> bool {
+    pub(crate) fn is_split(&self) -> bool {
         matches!(self.demand.level, Level::Prefix | Level::Snapshot)
     }
 
     /// Returns whether a transaction must start after the commit of one that it overwrites.
-    pub fn separates_writers(&self) -> bool {
+    pub(crate) fn separates_writers(&self) -> bool {
         self.demand.level == Level::Snapshot
     }
 
     /// Returns the number of nodes. They are numbered from 0.
-    pub fn len(&self) -> u32 {
+    pub(crate) fn len(&self) -> u32 {
         match self.is_split() {
             true => self.commits() + self.graph.txns,
             false => self.commits(),
@@ -188,7 +192,7 @@ impl<'g> View<'g> {
     }
 
     /// Returns the number of transactions. Their start nodes come first.
-    pub fn txns(&self) -> u32 {
+    fn txns(&self) -> u32 {
         self.graph.txns
     }
 
@@ -203,18 +207,18 @@ impl<'g> View<'g> {
         }
     }
 
-    pub fn begin(&self, txn: u32) -> u32 {
+    pub(crate) fn begin(&self, txn: u32) -> u32 {
         txn
     }
 
-    pub fn commit(&self, txn: u32) -> u32 {
+    pub(crate) fn commit(&self, txn: u32) -> u32 {
         match self.is_split() {
             true => self.commits() + txn,
             false => txn,
         }
     }
 
-    pub fn node(&self, node: u32) -> Node {
+    pub(crate) fn node(&self, node: u32) -> Node {
         let graph = self.graph;
         match node {
             _ if node < graph.txns => Node::Begin(node),
@@ -245,7 +249,7 @@ impl<'g> View<'g> {
     }
 
     /// Returns the outgoing dependencies of a transaction.
-    pub fn dependencies(&self, from: u32) -> impl Iterator<Item = Edge> + use<'g> {
+    pub(crate) fn dependencies(&self, from: u32) -> impl Iterator<Item = Edge> + use<'g> {
         let edges = self.graph.edges.get(from).iter().chain(self.derived(from));
         let view = *self;
         edges
@@ -254,7 +258,7 @@ impl<'g> View<'g> {
     }
 
     /// Returns the node that an edge leads to.
-    pub fn target(&self, edge: Edge) -> u32 {
+    pub(crate) fn target(&self, edge: Edge) -> u32 {
         match edge.kind() {
             EdgeKind::Rw if edge.to < self.graph.txns => self.commit(edge.to),
             EdgeKind::Ww if !self.separates_writers() => self.commit(edge.to),
@@ -264,7 +268,7 @@ impl<'g> View<'g> {
 
     /// Appends the successors of `node` to a list.
     #[inline]
-    pub fn successors(&self, node: u32, all: &mut Vec<u32>) {
+    pub(crate) fn successors(&self, node: u32, all: &mut Vec<u32>) {
         let graph = self.graph;
         let txn = match self.node(node) {
             Node::Time(txn) => {
@@ -292,7 +296,7 @@ impl<'g> View<'g> {
     }
 
     /// Returns the components with more than one node. Each contains a cycle.
-    pub fn cyclic_components(&self, budget: &Budget) -> Result<Vec<Vec<u32>>, Exhausted> {
+    pub(crate) fn cyclic_components(&self, budget: &Budget) -> Result<Vec<Vec<u32>>, Exhausted> {
         let mut cyclic = Vec::new();
         self.each_component(budget, |nodes| {
             cyclic.extend((nodes.len() > 1).then(|| nodes.to_vec()));
@@ -302,7 +306,7 @@ impl<'g> View<'g> {
 
     /// Returns a position for each node that never decreases along an edge. The nodes of a
     /// component share one. The last position is the number of nodes minus one.
-    pub fn positions(&self, budget: &Budget) -> Result<Vec<u32>, Exhausted> {
+    pub(crate) fn positions(&self, budget: &Budget) -> Result<Vec<u32>, Exhausted> {
         let mut positions = vec![0; self.len() as usize];
         let mut position = self.len();
         self.each_component(budget, |nodes| {

@@ -38,7 +38,7 @@ impl<'a> Start<'a> {
 impl<'a> Initial<'a> {
     /// # Errors
     /// Fails if the initial value of a list is neither a list nor nil.
-    pub fn new(
+    pub(crate) fn new(
         initial: Option<&'a Value>,
         objects: Objects,
         events: &Events,
@@ -78,22 +78,22 @@ impl<'a> Initial<'a> {
     }
 
     /// Returns the initial value of a key.
-    pub fn value(&self, key: Packed) -> &'a Value {
+    pub(crate) fn value(&self, key: Packed) -> &'a Value {
         self.start(key).value
     }
 
     /// Returns the same packed, or `None` if the history never mentions it.
-    pub fn packed(&self, key: Packed) -> Option<Packed> {
+    pub(crate) fn packed(&self, key: Packed) -> Option<Packed> {
         self.start(key).packed
     }
 
     /// Returns the initial elements of a list, with `None` for those absent from the history.
-    pub fn list(&self, key: Packed) -> &[Option<Packed>] {
+    pub(crate) fn list(&self, key: Packed) -> &[Option<Packed>] {
         &self.start(key).elements
     }
 
     /// Returns whether `value` is a register's initial value or one of a list's initial elements.
-    pub fn has(&self, key: Packed, value: Packed) -> bool {
+    pub(crate) fn has(&self, key: Packed, value: Packed) -> bool {
         match self.objects {
             Objects::Registers => self.packed(key) == Some(value),
             Objects::Lists => self.list(key).contains(&Some(value)),
@@ -101,7 +101,7 @@ impl<'a> Initial<'a> {
     }
 
     /// Returns whether `found` starts with the key's initial list.
-    pub fn is_prefix_of(&self, key: Packed, found: List<'_>) -> bool {
+    pub(crate) fn is_prefix_of(&self, key: Packed, found: List<'_>) -> bool {
         let initial = self.list(key);
         let mut both = initial.iter().zip(found.iter());
         initial.len() <= found.len() && both.all(|(initial, found)| *initial == Some(found))

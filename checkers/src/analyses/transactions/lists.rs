@@ -65,7 +65,7 @@ struct Read {
 }
 
 impl Lists {
-    pub fn new(txns: &Txns<'_>, initial: &Initial<'_>, report: &mut Report) -> Self {
+    pub(crate) fn new(txns: &Txns<'_>, initial: &Initial<'_>, report: &mut Report) -> Self {
         let keys = txns.keys().len();
         let mut own = vec![Own::default(); keys];
         // The longest read of each key. The first wins a tie.

@@ -54,84 +54,88 @@ pub(super) enum StepKind {
 
 impl<'a> Txns<'a> {
     /// Returns the number of transactions.
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.all.len()
     }
 
-    pub fn all(&self) -> &[Txn] {
+    pub(crate) fn all(&self) -> &[Txn] {
         &self.all
     }
 
-    pub fn get(&self, number: u32) -> Txn {
+    pub(crate) fn get(&self, number: u32) -> Txn {
         self.all[number as usize]
     }
 
     /// Returns the steps of a transaction, in order.
-    pub fn steps(&self, number: u32) -> &[Step] {
+    pub(crate) fn steps(&self, number: u32) -> &[Step] {
         let at = number as usize;
         let begin = at.checked_sub(1).map_or(0, |at| self.all[at].steps_end);
         &self.steps[begin as usize..self.all[at].steps_end as usize]
     }
 
     /// Returns the steps of one kind.
-    pub fn steps_of(&self, number: u32, kind: StepKind) -> impl DoubleEndedIterator<Item = &Step> {
+    pub(crate) fn steps_of(
+        &self,
+        number: u32,
+        kind: StepKind,
+    ) -> impl DoubleEndedIterator<Item = &Step> {
         let steps = self.steps(number).iter();
         steps.filter(move |step| step.kind == kind)
     }
 
     /// Returns the values that a transaction read from a key, or wrote to it.
-    pub fn values(&self, number: u32, kind: StepKind, key: u32) -> Vec<Packed> {
+    pub(crate) fn values(&self, number: u32, kind: StepKind, key: u32) -> Vec<Packed> {
         let steps = self.steps_of(number, kind).filter(|step| step.key == key);
         steps.map(|step| step.value).collect()
     }
 
     /// Returns the numbers of the acknowledged transactions.
-    pub fn acknowledged(&self) -> impl Iterator<Item = u32> {
+    pub(crate) fn acknowledged(&self) -> impl Iterator<Item = u32> {
         (0..self.len() as u32).filter(|txn| self.get(*txn).is_ok())
     }
 
     /// Returns the keys, indexed by key number.
-    pub fn keys(&self) -> &[Packed] {
+    pub(crate) fn keys(&self) -> &[Packed] {
         &self.keys
     }
 
     /// Unpacks a key for a message.
-    pub fn key(&self, number: u32) -> Value {
+    pub(crate) fn key(&self, number: u32) -> Value {
         self.value(self.keys[number as usize])
     }
 
     /// Unpacks a value for a message.
-    pub fn value(&self, packed: Packed) -> Value {
+    pub(crate) fn value(&self, packed: Packed) -> Value {
         self.operations.value_of(packed)
     }
 
     /// Returns the elements of a list, or an empty list for any other value.
-    pub fn list(&self, packed: Packed) -> List<'a> {
+    pub(crate) fn list(&self, packed: Packed) -> List<'a> {
         self.operations.events().list(packed).unwrap_or_default()
     }
 
     /// Unpacks a list for a message.
-    pub fn list_of(&self, elements: List<'_>) -> Value {
+    pub(crate) fn list_of(&self, elements: List<'_>) -> Value {
         Value::List(elements.iter().map(|element| self.value(element)).collect())
     }
 
-    pub fn process(&self, number: u32) -> u64 {
+    pub(crate) fn process(&self, number: u32) -> u64 {
         let operation = self.get(number).operation;
         self.operations.packed(operation as usize).process
     }
 
     /// Returns a transaction's operation, for messages and witnesses.
-    pub fn operation(&self, number: u32) -> Operation {
+    pub(crate) fn operation(&self, number: u32) -> Operation {
         self.operations.get(self.get(number).operation as usize)
     }
 }
 
 impl Txn {
-    pub fn is_ok(&self) -> bool {
+    pub(crate) fn is_ok(&self) -> bool {
         self.outcome == Outcome::Ok
     }
 
-    pub fn is_aborted(&self) -> bool {
+    pub(crate) fn is_aborted(&self) -> bool {
         self.outcome == Outcome::Fail
     }
 }

@@ -36,7 +36,7 @@ pub(super) struct ReadsFrom {
 }
 
 impl ReadsFrom {
-    pub fn new(
+    pub(crate) fn new(
         accesses: Accesses,
         txns: &Txns<'_>,
         graph: &Graph,
@@ -128,28 +128,28 @@ impl ReadsFrom {
         }
     }
 
-    pub fn position(&self, txn: u32) -> u32 {
+    pub(crate) fn position(&self, txn: u32) -> u32 {
         self.positions[txn as usize]
     }
 
     /// Returns the reads, by transaction.
-    pub fn reads(&self) -> &Groups<ObservedRead> {
+    pub(crate) fn reads(&self) -> &Groups<ObservedRead> {
         &self.accesses.reads
     }
 
-    pub fn horizon(&self, txn: u32) -> u32 {
+    pub(crate) fn horizon(&self, txn: u32) -> u32 {
         self.horizons[txn as usize]
     }
 
     /// Returns the writes that a read may have missed wrongly.
-    pub fn suspect_writes(&self) -> impl Iterator<Item = &Written> {
+    pub(crate) fn suspect_writes(&self) -> impl Iterator<Item = &Written> {
         let writes = self.accesses.writes.all().iter();
         writes.filter(|written| self.position(written.txn) <= written.deadline)
     }
 
     /// Returns, for each position, that of the first write which a read from there on may have
     /// missed wrongly.
-    pub fn oldest_suspects(&self) -> Vec<u32> {
+    pub(crate) fn oldest_suspects(&self) -> Vec<u32> {
         let mut oldest = vec![NEVER; self.positions.len()];
         for written in self.suspect_writes() {
             let last = &mut oldest[(self.positions.len() - 1).min(written.deadline as usize)];
@@ -162,7 +162,11 @@ impl ReadsFrom {
     }
 
     /// Returns the other transactions whose writes a read observed, from position `horizon` on.
-    pub fn found(&self, read: &ObservedRead, horizon: u32) -> impl Iterator<Item = u32> + use<'_> {
+    pub(crate) fn found(
+        &self,
+        read: &ObservedRead,
+        horizon: u32,
+    ) -> impl Iterator<Item = u32> + use<'_> {
         let found = &self.accesses.found[read.found.0 as usize..read.found.1 as usize];
         let is_old = |txn: &u32| *txn != NEVER && self.position(*txn) < horizon;
         let first = match horizon {
@@ -175,7 +179,7 @@ impl ReadsFrom {
     }
 
     /// Returns the shortest chain of reads from `from` to `to`, with process order if `in_sessions`.
-    pub fn path(&self, graph: &Graph, from: u32, to: u32, in_sessions: bool) -> Vec<Link> {
+    pub(crate) fn path(&self, graph: &Graph, from: u32, to: u32, in_sessions: bool) -> Vec<Link> {
         let horizon = self.position(from);
         let mut next: FxHashMap<u32, Link> = FxHashMap::default();
         let mut left = VecDeque::from([to]);

@@ -54,7 +54,7 @@ struct Own {
 }
 
 impl Registers {
-    pub fn new(txns: &Txns<'_>, initial: &Initial<'_>, report: &mut Report) -> Self {
+    pub(crate) fn new(txns: &Txns<'_>, initial: &Initial<'_>, report: &mut Report) -> Self {
         let mut writes = Writes::of(txns, initial, report.wanted());
         let mut own = vec![Own::default(); txns.keys().len()];
         let mut took_effect: Vec<bool> = txns.all().iter().map(|txn| txn.is_ok()).collect();

@@ -36,7 +36,7 @@ pub(super) struct Report {
 }
 
 impl Report {
-    pub fn new(analysis: &Descriptor, wanted: &[Consistency], events: &Events) -> Self {
+    pub(crate) fn new(analysis: &Descriptor, wanted: &[Consistency], events: &Events) -> Self {
         let mut tally = Tally::of(analysis, &COUNTS);
         let has_real_time = events.has_real_time();
         let is_decidable =
@@ -73,23 +73,23 @@ impl Report {
         }
     }
 
-    pub fn models(&self) -> &[Consistency] {
+    pub(crate) fn models(&self) -> &[Consistency] {
         &self.models
     }
 
-    pub fn wanted(&self) -> &[Consistency] {
+    pub(crate) fn wanted(&self) -> &[Consistency] {
         &self.wanted
     }
 
     /// Returns what AWDIT means by the wanted names, if the history has its form.
-    pub fn namesakes(&self) -> impl Iterator<Item = Consistency> {
+    pub(crate) fn namesakes(&self) -> impl Iterator<Item = Consistency> {
         let wanted = self.wanted.iter().filter(|_| !self.has_real_time);
         wanted.filter_map(|model| model.namesake())
     }
 
     /// Names a read that contradicts its own transaction. One that `misses_own_write` has a name of
     /// its own where it is forbidden and the others are allowed.
-    pub fn internal(&mut self, misses_own_write: bool) -> &'static str {
+    pub(crate) fn internal(&mut self, misses_own_write: bool) -> &'static str {
         let [narrow, wide] = [Guarantee::OwnSteps, Guarantee::OwnReads].map(Guarantee::anomaly);
         if misses_own_write {
             self.show(narrow);
@@ -101,7 +101,7 @@ impl Report {
     }
 
     /// Adds an anomaly. `text` gets the names of the transactions.
-    pub fn anomaly(
+    pub(crate) fn anomaly(
         &mut self,
         kind: &'static str,
         txns: &Txns<'_>,
@@ -120,7 +120,7 @@ impl Report {
     }
 
     /// Adds a cycle of the transactions `by`.
-    pub fn cycle(
+    pub(crate) fn cycle(
         &mut self,
         kind: &'static str,
         txns: &Txns<'_>,
@@ -155,7 +155,7 @@ impl Report {
     }
 
     /// Reports a read of a register by a transaction that had read or written another value there.
-    pub fn contradicted(
+    pub(crate) fn contradicted(
         &mut self,
         txns: &Txns<'_>,
         (key, value): (u32, Packed),
@@ -170,7 +170,7 @@ impl Report {
     }
 
     /// Reports a read of a value that no transaction wrote.
-    pub fn unwritten(&mut self, txns: &Txns<'_>, (key, value): (u32, Packed), reader: u32) {
+    pub(crate) fn unwritten(&mut self, txns: &Txns<'_>, (key, value): (u32, Packed), reader: u32) {
         self.anomaly("unwritten", txns, Some(key), &[reader], |names| {
             format!(
                 "{} read {}, which was never written",
@@ -181,7 +181,7 @@ impl Report {
     }
 
     /// Reports transactions that read the same `value` and wrote another. Two of them prove it.
-    pub fn lost_update(
+    pub(crate) fn lost_update(
         &mut self,
         txns: &Txns<'_>,
         key: u32,
@@ -199,21 +199,21 @@ impl Report {
     }
 
     /// Reports a read that has an element twice.
-    pub fn duplicate(&mut self, txns: &Txns<'_>, (key, value): (u32, Packed), reader: u32) {
+    pub(crate) fn duplicate(&mut self, txns: &Txns<'_>, (key, value): (u32, Packed), reader: u32) {
         self.anomaly("duplicate-elements", txns, Some(key), &[reader], |names| {
             format!("{} read {} twice", names[0], txns.value(value))
         });
     }
 
     /// Reports a read of a value that the same transaction writes later.
-    pub fn future(&mut self, txns: &Txns<'_>, (key, value): (u32, Packed), reader: u32) {
+    pub(crate) fn future(&mut self, txns: &Txns<'_>, (key, value): (u32, Packed), reader: u32) {
         self.anomaly("future-read", txns, Some(key), &[reader], |names| {
             format!("{} read {} before it wrote it", names[0], txns.value(value))
         });
     }
 
     /// Reports a read of an aborted write. `by` holds the reader and the writer.
-    pub fn aborted(&mut self, txns: &Txns<'_>, (key, value): (u32, Packed), by: [u32; 2]) {
+    pub(crate) fn aborted(&mut self, txns: &Txns<'_>, (key, value): (u32, Packed), by: [u32; 2]) {
         self.anomaly("G1a", txns, Some(key), &by, |names| {
             let (reader, writer, value) = (&names[0], &names[1], txns.value(value));
             format!("{reader} read {value}, which {writer} wrote before it aborted")
@@ -222,7 +222,12 @@ impl Report {
 
     /// Reports a read of a value that its writer later replaced or extended. `by` holds the reader
     /// and the writer.
-    pub fn intermediate(&mut self, txns: &Txns<'_>, (key, value): (u32, Packed), by: [u32; 2]) {
+    pub(crate) fn intermediate(
+        &mut self,
+        txns: &Txns<'_>,
+        (key, value): (u32, Packed),
+        by: [u32; 2],
+    ) {
         self.anomaly("G1b", txns, Some(key), &by, |names| {
             let (reader, writer, value) = (&names[0], &names[1], txns.value(value));
             format!("{reader} read {value}, after which {writer} wrote something else there")
@@ -230,7 +235,7 @@ impl Report {
     }
 
     /// Returns the result. `ruling` gives each model's status according to the dependencies.
-    pub fn finish(mut self, ruling: impl Fn(Demand) -> Ruling) -> Check {
+    pub(crate) fn finish(mut self, ruling: impl Fn(Demand) -> Ruling) -> Check {
         let ruling = |model: Consistency| match self.shown.iter().any(|kind| model.forbids(kind)) {
             true => Ruling::Broken,
             false => ruling(model.demand()),

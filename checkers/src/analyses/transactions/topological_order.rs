@@ -60,7 +60,7 @@ pub(super) struct TopologicalOrder {
 impl TopologicalOrder {
     /// Orders a view as close to real time as its edges allow. Transactions are placed in
     /// completion order, each after its ancestors.
-    pub fn new(txns: &Txns<'_>, view: &View<'_>) -> Self {
+    pub(crate) fn new(txns: &Txns<'_>, view: &View<'_>) -> Self {
         let count = view.len() as usize;
         let mut order = TopologicalOrder {
             links: Vec::new(),
@@ -131,32 +131,37 @@ impl TopologicalOrder {
     }
 
     /// Returns whether an added edge needs no assumption. True for an index past the last edge.
-    pub fn is_certain(&self, number: usize) -> bool {
+    pub(crate) fn is_certain(&self, number: usize) -> bool {
         self.deps.get(number).is_none_or(Vec::is_empty)
     }
 
     /// Removes the edges that depend on an assumption. The order is unchanged.
-    pub fn retract(&mut self, assumption: u32) {
+    pub(crate) fn retract(&mut self, assumption: u32) {
         for at in self.dependents.remove(&assumption).unwrap_or_default() {
             self.links[at as usize].is_retracted = true;
         }
     }
 
-    pub fn ranks(&self) -> &[u32] {
+    pub(crate) fn ranks(&self) -> &[u32] {
         &self.ranks
     }
 
-    pub fn rank(&self, node: u32) -> u32 {
+    pub(crate) fn rank(&self, node: u32) -> u32 {
         self.ranks[node as usize]
     }
 
     /// Returns the nodes that moved since the last call.
-    pub fn take_moved(&mut self) -> Vec<u32> {
+    pub(crate) fn take_moved(&mut self) -> Vec<u32> {
         std::mem::take(&mut self.moved)
     }
 
     /// Searches for a path and returns the assumptions it depends on, or `None` if there is none.
-    pub fn path(&mut self, from: u32, to: u32, budget: &Budget) -> Result<Option<Deps>, Exhausted> {
+    pub(crate) fn path(
+        &mut self,
+        from: u32,
+        to: u32,
+        budget: &Budget,
+    ) -> Result<Option<Deps>, Exhausted> {
         let last = self.rank(to);
         if self.rank(from) > last {
             return Ok(None);
@@ -207,7 +212,7 @@ impl TopologicalOrder {
     }
 
     /// Adds an edge that depends on `deps`. The edge must not close a cycle.
-    pub fn add(&mut self, from: u32, to: u32, deps: Deps) {
+    pub(crate) fn add(&mut self, from: u32, to: u32, deps: Deps) {
         for assumption in &deps {
             let dependents = self.dependents.entry(*assumption).or_default();
             dependents.push(self.links.len() as u32);

@@ -85,7 +85,7 @@ pub(super) struct Written {
 }
 
 impl Written {
-    pub fn new(key: u32, txn: u32, rank: u32) -> Self {
+    pub(crate) fn new(key: u32, txn: u32, rank: u32) -> Self {
         Written {
             key,
             txn,

@@ -50,7 +50,7 @@ enum Through {
 
 impl Sight {
     /// Returns the sight of a guarantee, if it has one commit order.
-    pub fn of(guarantee: Guarantee) -> Option<Self> {
+    pub(crate) fn of(guarantee: Guarantee) -> Option<Self> {
         use Guarantee::*;
         let through = match guarantee {
             AtomicView | SessionView | Atomic | Transitive => Through::Reads,
@@ -83,7 +83,7 @@ pub(super) struct Facts<'f> {
 }
 
 impl<'f> Facts<'f> {
-    pub fn new(
+    pub(crate) fn new(
         txns: &'f Txns<'f>,
         graph: &'f Graph,
         versions: &'f dyn Versions,

@@ -62,7 +62,7 @@ pub(super) enum Writer {
 
 impl Writes {
     /// Indexes all writes. An initial value counts as one more write of that value.
-    pub fn of(txns: &Txns<'_>, initial: &Initial<'_>, wanted: &[Consistency]) -> Self {
+    pub(crate) fn of(txns: &Txns<'_>, initial: &Initial<'_>, wanted: &[Consistency]) -> Self {
         // A client that retries an aborted transaction writes its values again. If a read of the
         // aborted write is forbidden anyway, the retry is the only source that can be right.
         let forbids_aborted = wanted.iter().any(|model| model.forbids("G1a"));
@@ -111,7 +111,7 @@ impl Writes {
     }
 
     /// Returns the writer of a value that was read, and marks the value as found.
-    pub fn find(&mut self, key: u32, value: Packed) -> Writer {
+    pub(crate) fn find(&mut self, key: u32, value: Packed) -> Writer {
         let writes = self.by_key.get_mut(key);
         let (values, last) = (self.values.get(key), &mut self.last_found[key as usize]);
         let at = if values.len() <= SCANNED_MAX {
@@ -136,7 +136,7 @@ impl Writes {
     }
 
     /// Prevents `valid` if a read found a value that has several sources.
-    pub fn report_ambiguous(&self, report: &mut Report) {
+    pub(crate) fn report_ambiguous(&self, report: &mut Report) {
         let found = self.by_key.all().iter().filter(|write| write.is_found);
         match found.filter(|it| it.source == Source::Shared).count() {
             0 => {}
@@ -150,7 +150,7 @@ impl Writes {
 
     /// Returns, by key, the sorted writers of the writes that are `wanted`. Its last argument says
     /// whether a read found the value.
-    pub fn writers(&self, wanted: impl Fn(u32, &Write, bool) -> bool) -> Groups<u32> {
+    pub(crate) fn writers(&self, wanted: impl Fn(u32, &Write, bool) -> bool) -> Groups<u32> {
         let mut writers: Vec<(u32, u32)> = Vec::new();
         for key in 0..self.by_key.len() {
             let begin = writers.len();

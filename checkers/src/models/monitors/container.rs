@@ -52,14 +52,14 @@ pub(super) struct Action {
 
 impl Action {
     /// The take of an item that is never taken.
-    pub const MISSING: Action = Action {
+    pub(crate) const MISSING: Action = Action {
         begins: NEVER,
         ends: NEVER,
         call: None,
         value: 0,
     };
 
-    pub fn is_open(&self) -> bool {
+    pub(crate) fn is_open(&self) -> bool {
         self.ends == NEVER
     }
 }
@@ -81,12 +81,12 @@ pub(super) struct Item {
 
 impl Item {
     /// Returns whether only a taker can remove the item.
-    pub fn needs_taker(&self) -> bool {
+    pub(crate) fn needs_taker(&self) -> bool {
         self.take.is_open() && !self.contested
     }
 
     /// Returns the calls that prove that the item is present between its put and its take.
-    pub fn evidence(&self) -> impl Iterator<Item = usize> + use<> {
+    pub(crate) fn evidence(&self) -> impl Iterator<Item = usize> + use<> {
         let take = self.take.call.filter(|_| self.contested);
         self.put.call.into_iter().chain(take)
     }
@@ -111,7 +111,7 @@ pub(super) struct Conflicts {
 
 impl Conflicts {
     /// Records a conflict. Fails with all of them if takers cannot help, or if there are enough.
-    pub fn add(&mut self, conflict: Conflict) -> Result<(), Conflict> {
+    pub(crate) fn add(&mut self, conflict: Conflict) -> Result<(), Conflict> {
         self.count += 1;
         let is_last = conflict.blockers.is_empty() || self.count >= CONFLICTS_MAX;
         match &mut self.first {
@@ -122,12 +122,12 @@ impl Conflicts {
     }
 
     /// Returns whether there is none so far. Only the calls of the first conflict are kept.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.count == 0
     }
 
     /// Fails with all conflicts, if there are any.
-    pub fn finish(self) -> Result<(), Conflict> {
+    pub(crate) fn finish(self) -> Result<(), Conflict> {
         self.first.map_or(Ok(()), Err)
     }
 }
@@ -149,7 +149,7 @@ pub(super) struct Order(Vec<(u64, Phase, usize)>);
 
 impl Order {
     /// Places the action, unless it has no call or the gap is [`NEVER`].
-    pub fn place(&mut self, action: &Action, gap: u64, phase: Phase) {
+    pub(crate) fn place(&mut self, action: &Action, gap: u64, phase: Phase) {
         let call = action.call.filter(|_| gap != NEVER);
         self.0.extend(call.map(|call| (gap, phase, call)));
     }
@@ -213,7 +213,7 @@ pub(super) struct Container {
 
 impl Container {
     /// Groups a history. `initial` is oldest first. `moves` gives `None` if a take found nothing.
-    pub fn of<Op>(
+    pub(crate) fn of<Op>(
         initial: &[Value],
         history: &[Interval<Op>],
         moves: impl Fn(&Op) -> Option<Moves>,
@@ -284,7 +284,7 @@ impl Container {
 
     /// Like [`Container::decide`], for a `judge` that needs each take to match only one put. It
     /// gets no item whose take ends before its put begins.
-    pub fn decide_unique(
+    pub(crate) fn decide_unique(
         &self,
         deadlines: impl FnOnce(&[Item]) -> Deadlines,
         judge: impl Fn(&[Item]) -> Judged,
@@ -309,7 +309,7 @@ impl Container {
     ///
     /// `deadlines` gives the first ones. Those of items that are not repeated must hold in every
     /// linearization.
-    pub fn decide(
+    pub(crate) fn decide(
         &self,
         deadlines: impl FnOnce(&[Item]) -> Deadlines,
         judge: impl Fn(&[Item]) -> Judged,

@@ -10,7 +10,7 @@ pub(super) struct Cores<'a> {
 }
 
 impl<'a> Cores<'a> {
-    pub fn of(items: impl IntoIterator<Item = &'a Item>) -> Self {
+    pub(crate) fn of(items: impl IntoIterator<Item = &'a Item>) -> Self {
         let mut outer: Vec<&Item> = items.into_iter().collect();
         outer.sort_unstable_by_key(|item| item.put.ends);
         outer.dedup_by(|item, earlier| item.take.begins <= earlier.take.begins);
@@ -18,14 +18,14 @@ impl<'a> Cores<'a> {
     }
 
     /// Among the items that are certainly put by `gap`, returns the one whose take begins last.
-    pub fn longest(&self, gap: u64) -> Option<&'a Item> {
+    pub(crate) fn longest(&self, gap: u64) -> Option<&'a Item> {
         let put = self.outer.partition_point(|item| item.put.ends <= gap);
         self.outer[..put].last().copied()
     }
 
     /// Returns the first gap of `begins..ends` outside all cores. The error is the fewest items
     /// whose cores cover these gaps.
-    pub fn free(&self, begins: u64, ends: u64) -> Result<u64, Vec<&'a Item>> {
+    pub(crate) fn free(&self, begins: u64, ends: u64) -> Result<u64, Vec<&'a Item>> {
         let (mut gap, mut chain) = (begins, Vec::new());
         while gap < ends {
             let Some(item) = self.longest(gap).filter(|item| gap < item.take.begins) else {
@@ -38,7 +38,7 @@ impl<'a> Cores<'a> {
     }
 
     /// Places each take that found nothing in its first gap outside all cores. Returns these gaps.
-    pub fn place_empties(
+    pub(crate) fn place_empties(
         &self,
         empties: &[Action],
         order: &mut Order,

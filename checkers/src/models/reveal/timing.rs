@@ -23,12 +23,12 @@ pub(super) struct Span {
 }
 
 impl Span {
-    pub fn new(begins: u64, ends: Option<u64>) -> Self {
+    pub(crate) fn new(begins: u64, ends: Option<u64>) -> Self {
         let ends = ends.unwrap_or(u64::MAX);
         Span { begins, ends }
     }
 
-    pub fn is_open(self) -> bool {
+    pub(crate) fn is_open(self) -> bool {
         self.ends == u64::MAX
     }
 }

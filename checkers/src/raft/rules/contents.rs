@@ -25,7 +25,7 @@ pub(in crate::raft) struct Contents {
 }
 
 impl Contents {
-    pub fn is_disputed(&self, entry: EntryId) -> bool {
+    pub(crate) fn is_disputed(&self, entry: EntryId) -> bool {
         let versions = || self.disputes.get(&entry).into_iter().flatten();
         versions().any(|(one, _)| versions().any(|(other, _)| one.differs_from(*other)))
     }

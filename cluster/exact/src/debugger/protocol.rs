@@ -85,13 +85,13 @@ pub enum Writes {
 /// Where the cluster stands still.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Halt {
-    pub slice: u64,
+    pub(crate) slice: u64,
     /// `None` before the history begins.
     pub time_ns: Option<u64>,
     /// The thread of that slice.
     pub thread: Thread,
     /// How many instructions of [`Run::step`] were executed.
-    pub stepped: u64,
+    pub(crate) stepped: u64,
     pub reason: Reason,
 }
 
@@ -114,14 +114,14 @@ pub enum Reason {
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Thread {
     /// As the supervisor sees it. No other thread of the run has it.
-    pub id: i32,
-    pub process: i32,
-    pub name: String,
+    pub(crate) id: i32,
+    pub(crate) process: i32,
+    pub(crate) name: String,
     /// Empty for Whitewater's own threads.
     pub host: String,
     pub program: PathBuf,
     /// The last slice in which it ran.
-    pub last_slice: Option<u64>,
+    pub(crate) last_slice: Option<u64>,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -146,16 +146,16 @@ pub enum Sink {
 pub(crate) struct Link(BufReader<File>);
 
 impl Link {
-    pub fn new(socket: File) -> Self {
+    pub(crate) fn new(socket: File) -> Self {
         Link(BufReader::new(socket))
     }
 
-    pub fn send(&mut self, message: &impl Serialize) -> io::Result<()> {
+    pub(crate) fn send(&mut self, message: &impl Serialize) -> io::Result<()> {
         let line = serde_json::to_string(message)? + "\n";
         self.0.get_mut().write_all(line.as_bytes())
     }
 
-    pub fn receive<T: DeserializeOwned>(&mut self) -> io::Result<T> {
+    pub(crate) fn receive<T: DeserializeOwned>(&mut self) -> io::Result<T> {
         let mut line = String::new();
         self.0.read_line(&mut line)?;
         Ok(serde_json::from_str(&line)?)

@@ -70,7 +70,7 @@ const DONE: Handled = Ok(Outcome::Return(0));
 
 impl Call {
     /// Stands for the call of a thread that has made none.
-    pub fn none(thread: Tracee, process: Tracee, host: usize) -> Self {
+    pub(crate) fn none(thread: Tracee, process: Tracee, host: usize) -> Self {
         let (number, args) = (libc::SYS_clone as u64, [0; 6]);
         Call {
             thread,
@@ -81,7 +81,7 @@ impl Call {
         }
     }
 
-    pub fn of(thread: &Thread) -> Self {
+    pub(crate) fn of(thread: &Thread) -> Self {
         let it = &thread.registers;
         Call {
             number: it.orig_rax,
@@ -90,7 +90,7 @@ impl Call {
         }
     }
 
-    pub fn name(&self) -> String {
+    pub(crate) fn name(&self) -> String {
         match Sysno::new(self.number as usize) {
             Some(known) => known.name().to_owned(),
             None if self.number == REQUEST => "a request to the supervisor".to_owned(),

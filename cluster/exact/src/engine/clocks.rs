@@ -29,9 +29,9 @@ struct Distorted {
 }
 
 impl Clocks {
-    pub const TRUE: &Clocks = &Clocks([Distorted::NONE, Distorted::NONE]);
+    pub(crate) const TRUE: &Clocks = &Clocks([Distorted::NONE, Distorted::NONE]);
 
-    pub fn shown_ns(&self, clock: Clock, now_ns: u64) -> u64 {
+    pub(crate) fn shown_ns(&self, clock: Clock, now_ns: u64) -> u64 {
         let start_s = match clock {
             Clock::Realtime => EPOCH_S,
             Clock::Monotonic => UPTIME_S,
@@ -42,12 +42,12 @@ impl Clocks {
     }
 
     /// Returns how far a clock moves in so much true time.
-    pub fn pace(&self, clock: Clock, true_ns: u64) -> u64 {
+    pub(crate) fn pace(&self, clock: Clock, true_ns: u64) -> u64 {
         (i128::from(true_ns) * (MILLION + self.0[clock as usize].ppm) / MILLION) as u64
     }
 
     /// Returns the true time at which a clock will show this, unless it stands before that.
-    pub fn when_ns(&self, clock: Clock, shown_ns: u64, now_ns: u64) -> Option<u64> {
+    pub(crate) fn when_ns(&self, clock: Clock, shown_ns: u64, now_ns: u64) -> Option<u64> {
         let left_ns = u128::from(shown_ns.saturating_sub(self.shown_ns(clock, now_ns)));
         let rate = (MILLION + self.0[clock as usize].ppm) as u128;
         let takes_ns = match (left_ns, rate) {
@@ -60,7 +60,12 @@ impl Clocks {
 
     /// Replaces a clock's distortions. The time of day returns to the truth when one ends. The
     /// uptime never jumps, since no machine's does.
-    pub fn distort(&mut self, clock: Clock, wanted: &[(u64, Distortion)], now_ns: u64) -> Shift {
+    pub(crate) fn distort(
+        &mut self,
+        clock: Clock,
+        wanted: &[(u64, Distortion)],
+        now_ns: u64,
+    ) -> Shift {
         let it = &mut self.0[clock as usize];
         let before_ns = it.error_ns(now_ns);
         let began_ns = |id| {
@@ -99,7 +104,7 @@ impl Clocks {
         }
     }
 
-    pub fn boot(&mut self, uptime_ms: u64, now_ns: u64) {
+    pub(crate) fn boot(&mut self, uptime_ms: u64, now_ns: u64) {
         let shown_ns = i128::from(self.shown_ns(Clock::Monotonic, now_ns));
         let wanted_ns = i128::from(uptime_ms) * i128::from(NS_PER_MS);
         self.0[Clock::Monotonic as usize].kept_ns += wanted_ns - shown_ns;

@@ -27,7 +27,7 @@ pub(super) struct Debugger {
 }
 
 impl Debugger {
-    pub fn new(socket: File) -> Self {
+    pub(crate) fn new(socket: File) -> Self {
         Debugger {
             link: Link::new(socket),
             scope: Scope::default(),
@@ -41,7 +41,7 @@ impl Debugger {
     }
 
     /// Tells that the run is over. Nobody may listen any more.
-    pub fn tell_end(mut self) {
+    pub(crate) fn tell_end(mut self) {
         let (slice, thread) = (self.last_slice_of_scope, Thread::default());
         let _ = self.link.send(&Halt {
             slice,

@@ -56,7 +56,7 @@ pub(super) struct Images {
 }
 
 impl Images {
-    pub fn new() -> io::Result<Self> {
+    pub(crate) fn new() -> io::Result<Self> {
         let maps = fs::read_to_string("/proc/self/maps")?;
         let range = maps.lines().find(|it| it.ends_with("[vdso]")).map(|line| {
             let mut bounds = line.split(['-', ' ']).map(|it| u64::from_str_radix(it, 16));

@@ -33,7 +33,7 @@ pub(super) struct Journal {
 }
 
 impl Journal {
-    pub fn begin(settings: &Settings) -> Result<Self> {
+    pub(crate) fn begin(settings: &Settings) -> Result<Self> {
         let original = settings.replay.original.as_ref().map(|run| {
             let path = run.join(record::FOLDER).join(record::STEPS);
             fs::read(&path).or_failed(format_args!("failed to read {}", path.display()))
@@ -63,17 +63,17 @@ impl Journal {
         })
     }
 
-    pub fn since_zero_ns(&self, now_ns: u64) -> Option<u64> {
+    pub(crate) fn since_zero_ns(&self, now_ns: u64) -> Option<u64> {
         Some(now_ns - self.zero_ns?)
     }
 
     /// Adds bytes that the current step writes.
-    pub fn add_bytes(&mut self, bytes: &[u8]) {
+    pub(crate) fn add_bytes(&mut self, bytes: &[u8]) {
         self.add((bytes.len() as u64) << 32 | u64::from(crc32fast::hash(bytes)));
     }
 
     /// Ends a step. Returns `false` for the first that differs from the original's.
-    pub fn add_step(&mut self, facts: [u64; 3]) -> bool {
+    pub(crate) fn add_step(&mut self, facts: [u64; 3]) -> bool {
         facts.into_iter().for_each(|it| self.add(it));
         self.record.steps += 1;
         let mark = self.digest as u8;
@@ -91,11 +91,11 @@ impl Journal {
         self.digest = mixed ^ mixed >> 32;
     }
 
-    pub fn stop_comparing(&mut self) {
+    pub(crate) fn stop_comparing(&mut self) {
         (self.original, self.original_stop) = (None, None);
     }
 
-    pub fn is_asked_to_stop(&mut self, file: &Path) -> bool {
+    pub(crate) fn is_asked_to_stop(&mut self, file: &Path) -> bool {
         let step = self.record.steps;
         if self.original_stop.is_some_and(|it| step >= it) || file.exists() {
             self.record.asked_to_stop.get_or_insert(step);
@@ -104,7 +104,7 @@ impl Journal {
     }
 
     /// Notes the program of a process. Whitewater's own goes by its name, wherever it lies.
-    pub fn note_program(&mut self, process: Tracee, first: Tracee) {
+    pub(crate) fn note_program(&mut self, process: Tracee, first: Tracee) {
         let name = match process.link("exe") {
             own if own == first.link("exe") => "whitewater".to_owned(),
             other => other,
@@ -113,14 +113,14 @@ impl Journal {
     }
 
     /// Notes a file that a program reads, unless the run or the kernel has made it.
-    pub fn note_input(&mut self, path: &str) {
+    pub(crate) fn note_input(&mut self, path: &str) {
         if path.starts_with('/') {
             self.note_file(path.into(), Path::new(path));
         }
     }
 
     /// Notes a file that a program may be about to create, so that reading it is no input.
-    pub fn note_output(&mut self, path: &str) {
+    pub(crate) fn note_output(&mut self, path: &str) {
         if path.starts_with('/') && !path.starts_with("/dev/") && !Path::new(path).exists() {
             self.outputs.insert(path.into());
         }

@@ -94,7 +94,7 @@ impl AsFd for Net {
 }
 
 impl Net {
-    pub fn new(switch: Box<dyn Switch>, latencies: Stream) -> io::Result<Self> {
+    pub(crate) fn new(switch: Box<dyn Switch>, latencies: Stream) -> io::Result<Self> {
         Ok(Net {
             switch,
             latencies,
@@ -113,20 +113,20 @@ impl Net {
         })
     }
 
-    pub fn add_host(&mut self) {
+    pub(crate) fn add_host(&mut self) {
         self.hosts.push(Host::default());
     }
 
-    pub fn plug(&self, host: usize) -> Option<&Plug> {
+    pub(crate) fn plug(&self, host: usize) -> Option<&Plug> {
         self.hosts.get(host)?.plug.as_ref()
     }
 
-    pub fn set_plug(&mut self, host: usize, plug: Plug) {
+    pub(crate) fn set_plug(&mut self, host: usize, plug: Plug) {
         self.messages.add_host(&plug);
         self.hosts[host].plug = Some(plug);
     }
 
-    pub fn names(&self) -> BTreeMap<u8, String> {
+    pub(crate) fn names(&self) -> BTreeMap<u8, String> {
         let plugs = self.hosts.iter().filter_map(|it| it.plug.as_ref());
         plugs.map(|it| (it.port as u8, it.name.clone())).collect()
     }
@@ -144,7 +144,7 @@ impl Net {
         })
     }
 
-    pub fn next_ns(&self) -> Option<u64> {
+    pub(crate) fn next_ns(&self) -> Option<u64> {
         let flying = self.flying.keys().next().map(|(at_ns, _)| *at_ns);
         [flying, self.retry_ns, self.switch.next_ns()]
             .into_iter()
@@ -153,7 +153,7 @@ impl Net {
     }
 
     /// Moves the packets that are due. Returns whether a program may see a change since the last call.
-    pub fn advance(&mut self, now_ns: u64) -> bool {
+    pub(crate) fn advance(&mut self, now_ns: u64) -> bool {
         if std::mem::take(&mut self.may_have_closed) {
             self.attend(now_ns);
         }
@@ -182,7 +182,7 @@ impl Net {
     }
 
     /// Sees to the sockets that programs have closed or made room in. Returns whether there were any.
-    pub fn attend(&mut self, now_ns: u64) -> bool {
+    pub(crate) fn attend(&mut self, now_ns: u64) -> bool {
         let mut events = vec![EpollEvent::empty(); self.sockets.len() + 1];
         let count = self
             .ends
@@ -207,7 +207,13 @@ impl Net {
     }
 
     /// Aborts the connections of a host to these addresses, at both ends. Returns their count.
-    pub fn reset(&mut self, host: usize, peers: &[Ipv4Addr], ports: &[u16], now_ns: u64) -> usize {
+    pub(crate) fn reset(
+        &mut self,
+        host: usize,
+        peers: &[Ipv4Addr],
+        ports: &[u16],
+        now_ns: u64,
+    ) -> usize {
         let is_hit = |((of, local, remote), it): &(&Ends, &Connection)| {
             let has_port = [local, remote].iter().any(|it| ports.contains(&it.port()));
             let is_chosen =

@@ -40,7 +40,7 @@ pub(super) struct Probes {
 }
 
 impl Probes {
-    pub fn new(process: Tracee) -> Self {
+    pub(crate) fn new(process: Tracee) -> Self {
         Probes {
             process,
             began: process.processor_time(),
@@ -74,11 +74,11 @@ impl TrappedLoop {
     const SUSPECT_VISITS: u32 = 20;
     const LOOK_INSTRUCTIONS: usize = 2_000;
 
-    pub fn needs_single_steps(&self) -> bool {
+    pub(crate) fn needs_single_steps(&self) -> bool {
         !self.states.is_empty() && !self.is_waiting
     }
 
-    pub fn add_trap(&mut self, id: Tracee) {
+    pub(crate) fn add_trap(&mut self, id: Tracee) {
         let registers = id.registers();
         let visits = self.visits.entry(state(&registers)).or_default();
         *visits += 1;

@@ -119,26 +119,26 @@ pub(super) struct Process {
 }
 
 impl Thread {
-    pub fn can_run(&self) -> bool {
+    pub(crate) fn can_run(&self) -> bool {
         matches!(self.state, State::Ready)
             && !self.is_paused
             && self.holds == 0
             && self.stalled_until_ns.is_none()
     }
 
-    pub fn wake(&mut self) {
+    pub(crate) fn wake(&mut self) {
         if matches!(self.state, State::Waiting(..)) {
             self.state = State::Ready;
         }
     }
 
     /// Returns whether it is neither the controller's nor that of a node's init.
-    pub fn is_of_program(&self, first: Tracee) -> bool {
+    pub(crate) fn is_of_program(&self, first: Tracee) -> bool {
         self.process != first && self.ids.last() != Some(&1)
     }
 
     /// Puts a call with these arguments into the registers.
-    pub fn set_call(&mut self, number: u64, args: [u64; 6]) {
+    pub(crate) fn set_call(&mut self, number: u64, args: [u64; 6]) {
         let it = &mut self.registers;
         it.orig_rax = number;
         [it.rdi, it.rsi, it.rdx, it.r10, it.r8, it.r9] = args;
@@ -146,7 +146,7 @@ impl Thread {
     }
 
     /// Makes the thread execute its `syscall` once more, unless the call is over.
-    pub fn rewind(&mut self) {
+    pub(crate) fn rewind(&mut self) {
         if matches!(self.progress.stage, Stage::Before | Stage::Within(_)) {
             self.set_call(u64::MAX, self.call.args);
             self.registers.rax = self.call.number;
@@ -154,7 +154,7 @@ impl Thread {
         }
     }
 
-    pub fn flush(&mut self) {
+    pub(crate) fn flush(&mut self) {
         if std::mem::take(&mut self.is_changed) {
             self.id.set_registers(&self.registers);
         }

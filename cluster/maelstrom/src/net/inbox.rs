@@ -23,7 +23,7 @@ pub(super) struct Inbox {
 
 impl Inbox {
     /// Delivers or holds a message. Returns true if it was delivered.
-    pub fn put(&mut self, message: &Message, is_init: bool) -> Result<bool, Dropped> {
+    pub(crate) fn put(&mut self, message: &Message, is_init: bool) -> Result<bool, Dropped> {
         // A node may ask a service while it handles `init`, and wait for the answer.
         let is_awaited = self.has_sent && message.is_reply();
         match &self.pipe {

@@ -27,7 +27,7 @@ struct Replica {
 }
 
 impl LwwKv {
-    pub fn new(seed: u64) -> Self {
+    pub(crate) fn new(seed: u64) -> Self {
         LwwKv {
             stream: Stream::new(seed, Purpose::Services, 2),
             replicas: vec![Replica::default(); REPLICAS as usize],

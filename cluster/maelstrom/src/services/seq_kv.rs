@@ -28,7 +28,7 @@ pub(super) struct SeqKv {
 }
 
 impl SeqKv {
-    pub fn new(seed: u64) -> Self {
+    pub(crate) fn new(seed: u64) -> Self {
         SeqKv {
             stream: Stream::new(seed, Purpose::Services, 1),
             newest: 0,

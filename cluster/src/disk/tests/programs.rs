@@ -5,11 +5,11 @@ use std::ops::Range;
 use super::*;
 use crate::selection::{Lost, Selection};
 
-pub const FILES: [&str; 3] = ["a", "b", "c"];
+pub(crate) const FILES: [&str; 3] = ["a", "b", "c"];
 
 /// An operation that is impossible, such as a write to a file that does not exist, does nothing.
 #[derive(Debug, Clone, PartialEq)]
-pub enum Call {
+pub(crate) enum Call {
     Create(&'static str),
     /// Every byte has the value of the call's place in its program, plus one.
     Write(&'static str, Range<u64>),
@@ -33,22 +33,22 @@ pub enum Call {
 }
 
 /// The content of each file.
-pub type State = BTreeMap<String, Vec<u8>>;
+pub(crate) type State = BTreeMap<String, Vec<u8>>;
 
 /// The byte that the files are filled with before a program starts.
-pub const INITIAL: u8 = 200;
+pub(crate) const INITIAL: u8 = 200;
 
-pub fn initial_state(bytes: usize) -> State {
+pub(crate) fn initial_state(bytes: usize) -> State {
     State::from(["a", "b"].map(|name| (name.to_owned(), vec![INITIAL; bytes])))
 }
 
-pub fn state_of(folder: &Path) -> State {
+pub(crate) fn state_of(folder: &Path) -> State {
     let file = |name: &&str| Some(((*name).to_owned(), fs::read(folder.join(name)).ok()?));
     FILES.iter().filter_map(file).collect()
 }
 
 /// A disk on which a program has run.
-pub struct Played {
+pub(crate) struct Played {
     pub files: Files,
     /// After each change, from change 0 on: the number and the content of each file that has a name.
     pub versions: Vec<BTreeMap<String, (Ino, Vec<u8>)>>,
@@ -56,7 +56,7 @@ pub struct Played {
 }
 
 impl Played {
-    pub fn new(model: DiskModel, initial: &State, program: &[Call]) -> Self {
+    pub(crate) fn new(model: DiskModel, initial: &State, program: &[Call]) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let data = folder.path().join("data");
         fs::create_dir(&data).unwrap();
@@ -156,12 +156,12 @@ impl Played {
         Some(())
     }
 
-    pub fn state(&self) -> State {
+    pub(crate) fn state(&self) -> State {
         state_of(&self.folder.path().join("data"))
     }
 
     /// Returns what a power failure leaves that loses these changes.
-    pub fn without(mut self, lost: Lost) -> State {
+    pub(crate) fn without(mut self, lost: Lost) -> State {
         self.files.lose_selected(&Selection::of(lost)).unwrap();
         self.state()
     }

@@ -29,17 +29,17 @@ static NOTHING: Remnant = Remnant {
 };
 
 impl Unsynced {
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.changes.len()
     }
 
     /// Returns whether the file is longer than on the disk.
-    pub fn has_grown(&self) -> bool {
+    pub(crate) fn has_grown(&self) -> bool {
         (self.changes.last()).is_some_and(|last| last.size_after > self.durable_size)
     }
 
     /// Returns the number of the last change of the length that a sync of the bytes before `end` needs.
-    pub fn resized_at(&self, end: u64) -> u64 {
+    pub(crate) fn resized_at(&self, end: u64) -> u64 {
         let resizes = |change: &&Change| {
             change.is_truncation() || change.size_before < change.size_after.min(end)
         };
@@ -47,7 +47,7 @@ impl Unsynced {
     }
 
     /// Lists the changes that can still reach the disk, as those of this file.
-    pub fn pending(&self, ino: Ino) -> impl Iterator<Item = Pending> {
+    pub(crate) fn pending(&self, ino: Ino) -> impl Iterator<Item = Pending> {
         let mut shortest = self.durable_size;
         let unstranded = self.changes.iter().filter(|change| !change.is_stranded());
         unstranded.map(move |change| {
@@ -78,7 +78,7 @@ impl Unsynced {
     }
 
     /// Records the sync of a write with O_DSYNC. Its pages become durable, and the length that it needs.
-    pub fn commit_range(&mut self, range: Range<u64>) {
+    pub(crate) fn commit_range(&mut self, range: Range<u64>) {
         self.went_on = self.has_failed;
         let pages = whole_pages(&range);
         supersede(&mut self.changes, pages.start, pages.end);
@@ -88,21 +88,21 @@ impl Unsynced {
     }
 
     /// Makes the truncations up to this number durable, but no write.
-    pub fn commit_truncations(&mut self, number: u64) {
+    pub(crate) fn commit_truncations(&mut self, number: u64) {
         self.keep_remnants(|change| {
             (!change.is_truncation() || change.number > number).then_some(&NOTHING)
         });
     }
 
     /// Makes the changes up to this number durable, except those that a failed fsync has stranded.
-    pub fn commit_up_to(&mut self, number: u64) {
+    pub(crate) fn commit_up_to(&mut self, number: u64) {
         self.keep_remnants(|change| {
             (change.is_stranded() || change.number > number).then_some(&NOTHING)
         });
     }
 
     /// Makes all changes durable except for the lost ones, and those that a failed fsync has stranded.
-    pub fn keep_all_but(&mut self, lost: &Lost) {
+    pub(crate) fn keep_all_but(&mut self, lost: &Lost) {
         self.keep_remnants(|change| match change.is_stranded() {
             true => Some(&NOTHING),
             false => lost.get(&change.number),

@@ -39,23 +39,23 @@ pub(super) enum Address {
 
 impl Call {
     /// Returns an argument of the type `int`.
-    pub fn int(&self, at: usize) -> i32 {
+    pub(crate) fn int(&self, at: usize) -> i32 {
         self.held.data.args[at] as i32
     }
 
     /// Ends the call with this result. Without one, the kernel makes the call.
-    pub fn answer(&self, result: Option<io::Result<()>>) {
+    pub(crate) fn answer(&self, result: Option<io::Result<()>>) {
         let errno = |error: io::Error| Errno::from_raw(error.raw_os_error().unwrap_or(libc::EIO));
         // This fails only if the caller is gone, or has its answer.
         let _ = (self.listener).answer(self.held.id, result.map(|it| it.map_err(errno)));
     }
 
-    pub fn site(&self) -> Site {
+    pub(crate) fn site(&self) -> Site {
         let data = self.held.data;
         (self.held.pid, data.instruction_pointer, data.args)
     }
 
-    pub fn is_waiting(&self) -> bool {
+    pub(crate) fn is_waiting(&self) -> bool {
         self.listener.is_waiting(self.held.id)
     }
 
@@ -66,12 +66,12 @@ impl Call {
     }
 
     /// Returns the inode of the socket in the first argument.
-    pub fn inode(&self) -> io::Result<u64> {
+    pub(crate) fn inode(&self) -> io::Result<u64> {
         Ok(fs::metadata(self.in_proc(format!("fd/{}", self.int(0))))?.ino())
     }
 
     /// Returns the kernel's name for the protocol of that socket, such as `UDP`.
-    pub fn protocol(&self) -> io::Result<String> {
+    pub(crate) fn protocol(&self) -> io::Result<String> {
         let socket = CString::new(format!("/proc/{}/fd/{}", self.held.pid, self.int(0)))?;
         let (attribute, mut name) = (c"system.sockprotoname", [0_u8; 32]);
         let (into, room) = (name.as_mut_ptr().cast(), name.len());
@@ -82,7 +82,7 @@ impl Call {
     }
 
     /// Returns the directory of the caller's descriptors, by a path that outlasts its thread.
-    pub fn descriptors(&self) -> io::Result<PathBuf> {
+    pub(crate) fn descriptors(&self) -> io::Result<PathBuf> {
         let status = fs::read(self.in_proc("status"))?;
         let status = String::from_utf8_lossy(&status);
         let process = status.lines().find_map(|line| line.strip_prefix("Tgid:"));
@@ -90,26 +90,26 @@ impl Call {
         Ok(format!("/proc/{process}/fd").into())
     }
 
-    pub fn has_libuv(&self) -> bool {
+    pub(crate) fn has_libuv(&self) -> bool {
         let maps = fs::read_to_string(self.in_proc("maps")).unwrap_or_default();
         (maps.lines()).any(|file| file.ends_with("/node") || file.contains("/libuv.so"))
     }
 
     /// Reads the socket address at which this argument points. The next one has its length.
-    pub fn address_bytes(&self, at: usize) -> io::Result<Vec<u8>> {
+    pub(crate) fn address_bytes(&self, at: usize) -> io::Result<Vec<u8>> {
         let length = u64::from(self.int(at + 1).cast_unsigned()).min(ADDRESS_BYTES_MAX);
         self.bytes(at, length as usize)
     }
 
     /// Reads the memory at which this argument points.
-    pub fn bytes(&self, at: usize, length: usize) -> io::Result<Vec<u8>> {
+    pub(crate) fn bytes(&self, at: usize, length: usize) -> io::Result<Vec<u8>> {
         let mut bytes = vec![0; length];
         File::open(self.in_proc("mem"))?.read_exact_at(&mut bytes, self.held.data.args[at])?;
         Ok(bytes)
     }
 
     /// Returns the same name for a Unix socket, however a program spells its path.
-    pub fn canonical(&self, socket: PathBuf) -> PathBuf {
+    pub(crate) fn canonical(&self, socket: PathBuf) -> PathBuf {
         let path = self.in_proc("cwd").join(&socket);
         let unborn = || Some(path.parent()?.canonicalize().ok()?.join(path.file_name()?));
         match socket.as_os_str().as_bytes() {
@@ -119,7 +119,7 @@ impl Call {
     }
 
     /// Fills the buffer of a call such as getpeername(2) with an address.
-    pub fn return_address(&self, address: &[u8]) -> io::Result<()> {
+    pub(crate) fn return_address(&self, address: &[u8]) -> io::Result<()> {
         let [_, buffer, length, ..] = self.held.data.args;
         let memory = (File::options().read(true).write(true)).open(self.in_proc("mem"))?;
         // Otherwise the number may belong to another process by now.
@@ -135,7 +135,7 @@ impl Call {
 }
 
 impl Address {
-    pub fn parse(bytes: &[u8]) -> Self {
+    pub(crate) fn parse(bytes: &[u8]) -> Self {
         Self::try_parse(bytes).unwrap_or(Address::Other)
     }
 

@@ -31,7 +31,7 @@ pub(super) struct Way {
 }
 
 impl Way {
-    pub fn back(self) -> Self {
+    pub(crate) fn back(self) -> Self {
         Way {
             from: self.to,
             to: self.from,
@@ -92,7 +92,7 @@ impl Drop for Exposure<'_> {
 }
 
 impl Links {
-    pub fn new(hosts: Vec<Port>, seed: u64, spares_clients: bool) -> Self {
+    pub(crate) fn new(hosts: Vec<Port>, seed: u64, spares_clients: bool) -> Self {
         Links {
             hosts,
             spares_clients,
@@ -104,11 +104,11 @@ impl Links {
         }
     }
 
-    pub fn host(&self, name: &str) -> Option<usize> {
+    pub(crate) fn host(&self, name: &str) -> Option<usize> {
         self.hosts.iter().position(|host| *host.name == *name)
     }
 
-    pub fn is_node(&self, host: usize) -> bool {
+    pub(crate) fn is_node(&self, host: usize) -> bool {
         ![CLIENTS, CONTROL].contains(&&*self.hosts[host].name)
     }
 
@@ -118,7 +118,7 @@ impl Links {
     }
 
     /// Returns whether faults can come between two hosts.
-    pub fn is_link(&self, from: usize, to: usize) -> bool {
+    pub(crate) fn is_link(&self, from: usize, to: usize) -> bool {
         from != to && self.has_links(from) && self.has_links(to)
     }
 
@@ -132,12 +132,12 @@ impl Links {
         u64::try_from(self.zero.elapsed().as_nanos()).unwrap_or(u64::MAX)
     }
 
-    pub fn leak(&self) -> Option<Unavailable> {
+    pub(crate) fn leak(&self) -> Option<Unavailable> {
         self.state.lock().leak.clone()
     }
 
     /// Takes in that `host` may reach others without the relay. `peer` is one of them, if known.
-    pub fn note_leak(&self, host: usize, peer: Option<usize>, leak: &Leak) {
+    pub(crate) fn note_leak(&self, host: usize, peer: Option<usize>, leak: &Leak) {
         let involved = || peer.into_iter().chain([host]);
         if !involved().all(|host| self.has_links(host)) {
             return;
@@ -173,7 +173,7 @@ impl Links {
         Err(why)
     }
 
-    pub fn set_rules(&self, rules: &[Rule]) -> Result<(), TargetError> {
+    pub(crate) fn set_rules(&self, rules: &[Rule]) -> Result<(), TargetError> {
         let (mut fresh, now_ns) = (BTreeMap::new(), self.now_ns());
         for rule in rules.iter().cloned().map(Arc::new) {
             for link in &rule.links {
@@ -210,7 +210,7 @@ impl Links {
     }
 
     /// Turns flapping cuts off and on, for ever.
-    pub async fn flap(&self) {
+    pub(crate) async fn flap(&self) {
         loop {
             let changed;
             let next_ns = {
@@ -229,13 +229,13 @@ impl Links {
         }
     }
 
-    pub fn counts(&self, fault: u64) -> RuleCounts {
+    pub(crate) fn counts(&self, fault: u64) -> RuleCounts {
         let state = &mut *self.state.lock();
         state.update_sockets(self.now_ns());
         state.counts.get(&fault).copied().unwrap_or_default()
     }
 
-    pub fn traffic(&self, nodes: &[Name]) -> Option<Vec<Vec<u64>>> {
+    pub(crate) fn traffic(&self, nodes: &[Name]) -> Option<Vec<Vec<u64>>> {
         let nodes: Vec<usize> = (nodes.iter().map(|it| self.host(it))).collect::<Option<_>>()?;
         let traffic = &self.state.lock().traffic;
         let sent = |from, to| traffic.get(&(from, to)).copied().unwrap_or(0);
@@ -244,7 +244,7 @@ impl Links {
     }
 
     /// Exposes a socket that receives the packets of `way` to faults.
-    pub fn expose(&self, socket: &impl AsRawFd, way: Way, is_door: bool) -> Exposure<'_> {
+    pub(crate) fn expose(&self, socket: &impl AsRawFd, way: Way, is_door: bool) -> Exposure<'_> {
         let (state, fd) = (&mut *self.state.lock(), socket.as_raw_fd());
         let mut exposed = Exposed {
             way,
@@ -261,7 +261,12 @@ impl Links {
     }
 
     /// Aborts the connections between a node and others, and returns their number.
-    pub fn reset(&self, node: &str, others: &[Name], ports: &[u16]) -> Result<usize, TargetError> {
+    pub(crate) fn reset(
+        &self,
+        node: &str,
+        others: &[Name],
+        ports: &[u16],
+    ) -> Result<usize, TargetError> {
         let links = others.iter().map(|other| self.resolve(node, other));
         let links: Vec<_> = links.collect::<Result<_, _>>()?;
         let (state, mut count) = (&mut *self.state.lock(), 0);
@@ -282,12 +287,12 @@ impl Links {
     }
 
     /// Returns whether a cut keeps a handshake on this way from completing.
-    pub fn blocks_handshake(&self, way: Way) -> bool {
+    pub(crate) fn blocks_handshake(&self, way: Way) -> bool {
         !cuts(&self.state.lock().rules, way, true, self.now_ns()).is_empty()
     }
 
     /// Waits until a handshake can complete. Fails if a fault refuses the connection.
-    pub async fn open(&self, way: Way) -> io::Result<()> {
+    pub(crate) async fn open(&self, way: Way) -> io::Result<()> {
         loop {
             let changed = self.changed.notified();
             if !self.blocks_handshake(way) {
@@ -310,7 +315,7 @@ impl Links {
     }
 
     /// Counts data that has arrived. Returns when it is due, if it is delayed.
-    pub fn receive(&self, way: Way, bytes: usize) -> Option<Instant> {
+    pub(crate) fn receive(&self, way: Way, bytes: usize) -> Option<Instant> {
         let state = &mut *self.state.lock();
         *state.traffic.entry((way.from, way.to)).or_default() += bytes as u64;
         let mut total_us = 0;
@@ -327,7 +332,7 @@ impl Links {
     }
 
     /// Waits until data may go on: it is due or its delay is healed, and the way is not cut.
-    pub async fn pass(&self, way: Way, due: Option<Instant>) {
+    pub(crate) async fn pass(&self, way: Way, due: Option<Instant>) {
         loop {
             let changed = self.changed.notified();
             let (is_cut, is_delayed) = {

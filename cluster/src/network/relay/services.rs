@@ -37,7 +37,7 @@ struct Service {
 }
 
 impl Services {
-    pub fn new(
+    pub(crate) fn new(
         addresses: &Addresses,
         localhost: &BTreeMap<Name, Vec<u16>>,
         common_ports: &BTreeSet<u16>,
@@ -58,12 +58,12 @@ impl Services {
         }
     }
 
-    pub fn node_at(&self, ip: IpAddr) -> Option<usize> {
+    pub(crate) fn node_at(&self, ip: IpAddr) -> Option<usize> {
         self.nodes.iter().position(|it| ip.to_canonical() == *it)
     }
 
     /// Returns the first three bytes of all addresses that the relay uses.
-    pub fn subnets(&self) -> [[u8; 3]; 3] {
+    pub(crate) fn subnets(&self) -> [[u8; 3]; 3] {
         [0, TWINS, DOORS].map(|above| {
             let [a, b, c, _] = shifted(self.nodes[0], above).octets();
             [a, b, c]
@@ -72,7 +72,7 @@ impl Services {
 
     /// Returns an address on which the relay can await a connection. They take turns, because a
     /// closed connection blocks its port for a minute.
-    pub fn next_door(&mut self) -> Ipv4Addr {
+    pub(crate) fn next_door(&mut self) -> Ipv4Addr {
         self.doors = self.doors % 250 + 1;
         let [a, b, c, _] = shifted(self.nodes[0], DOORS).octets();
         Ipv4Addr::new(a, b, c, self.doors)
@@ -84,7 +84,12 @@ impl Services {
 
     /// Returns the address to bind instead of the one that a host asks for. A server may bind one
     /// port once for IPv4 and once for IPv6, so each node has a twin address for the latter.
-    pub fn moved(&self, host: usize, asked: SocketAddr, is_v6_only: bool) -> Option<Ipv4Addr> {
+    pub(crate) fn moved(
+        &self,
+        host: usize,
+        asked: SocketAddr,
+        is_v6_only: bool,
+    ) -> Option<Ipv4Addr> {
         let (ip, port) = (asked.ip().to_canonical(), asked.port());
         let is_loopback = ip.is_loopback() && self.node_at(ip).is_none();
         // A socket on any port meets no other, and may be about to connect to the outside.
@@ -102,7 +107,7 @@ impl Services {
     }
 
     /// Takes in that a host has bound `real`. `asked` differs from it if it has moved.
-    pub fn note(&mut self, host: usize, asked: IpAddr, real: SocketAddr) {
+    pub(crate) fn note(&mut self, host: usize, asked: IpAddr, real: SocketAddr) {
         let asked = asked.to_canonical();
         let of_port = self.bound.entry(real.port()).or_default();
         of_port.insert(real.ip().to_canonical(), Service { host, asked });
@@ -113,7 +118,7 @@ impl Services {
         bound.map(|(real, service)| (*real, *service))
     }
 
-    pub fn has_bound(&self, host: usize, port: u16) -> bool {
+    pub(crate) fn has_bound(&self, host: usize, port: u16) -> bool {
         self.on(port).any(|(_, service)| service.host == host)
     }
 
@@ -125,7 +130,7 @@ impl Services {
     }
 
     /// Returns the host that a connection of `from` is meant for, and where that really listens.
-    pub fn find(&self, from: usize, asked: SocketAddr) -> Option<(usize, SocketAddr)> {
+    pub(crate) fn find(&self, from: usize, asked: SocketAddr) -> Option<(usize, SocketAddr)> {
         let (ip, port) = (asked.ip().to_canonical(), asked.port());
         if let Some(node) = self.node_at(ip) {
             return Some(self.port_of(node, port));
@@ -154,7 +159,7 @@ impl Services {
     }
 
     /// Returns the address from which a connection seems to come, unless that is localhost.
-    pub fn source(&self, from: usize, asked: SocketAddr) -> Option<Ipv4Addr> {
+    pub(crate) fn source(&self, from: usize, asked: SocketAddr) -> Option<Ipv4Addr> {
         let to = self.node_at(asked.ip())?;
         (self.nodes.get(from).copied()).filter(|_| !self.is_declared(to, asked.port()))
     }

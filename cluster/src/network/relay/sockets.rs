@@ -45,14 +45,14 @@ pub(super) enum Stage {
 }
 
 impl Sockets {
-    pub fn copy(&self, inode: u64) -> Option<Arc<Socket>> {
+    pub(crate) fn copy(&self, inode: u64) -> Option<Arc<Socket>> {
         match &self.0.get(&inode)?.stage {
             Stage::Unused(copy) | Stage::Refused(copy) => Some(Arc::clone(copy)),
             Stage::Relayed { .. } | Stage::Ended => None,
         }
     }
 
-    pub fn note_end(&mut self, inode: u64) {
+    pub(crate) fn note_end(&mut self, inode: u64) {
         let made = self.0.get_mut(&inode);
         if let Some(made) = made.filter(|made| matches!(made.stage, Stage::Relayed { .. })) {
             made.stage = Stage::Ended;
@@ -60,11 +60,11 @@ impl Sockets {
     }
 
     /// Returns whether the program still has this socket.
-    pub fn is_open(&self, inode: u64) -> bool {
+    pub(crate) fn is_open(&self, inode: u64) -> bool {
         (self.0.get(&inode)).is_some_and(|made| leads_to(&made.descriptor, inode))
     }
 
-    pub fn release_closed(&mut self) {
+    pub(crate) fn release_closed(&mut self) {
         self.0.retain(|inode, made| match &made.stage {
             Stage::Relayed { .. } => true,
             _ if leads_to(&made.descriptor, *inode) => true,
@@ -105,7 +105,7 @@ pub(super) struct Connecting {
 impl Connecting {
     /// Fails the call at once, also if it does not block. The program then has no reason to put the
     /// socket into an epoll set, where our copy would keep it after it was closed.
-    pub fn fail(self, shared: &Shared, call: &Call, error: io::Error) {
+    pub(crate) fn fail(self, shared: &Shared, call: &Call, error: io::Error) {
         if let Some(made) = shared.sockets.lock().0.get_mut(&self.inode) {
             made.stage = Stage::Refused(self.copy);
         }
@@ -114,7 +114,7 @@ impl Connecting {
 
     /// Connects the socket to `address` instead, and answers the call. That is the address of `door`,
     /// or of a target that no fault can come before. Returns the socket's own address, unless it failed.
-    pub fn connect(
+    pub(crate) fn connect(
         self,
         shared: &Shared,
         call: &Call,

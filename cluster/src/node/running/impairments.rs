@@ -13,7 +13,7 @@ use crate::node::life::Life;
 
 impl Node {
     /// Replaces the distortions of a clock in every process of the node.
-    pub fn set_distortions(
+    pub(crate) fn set_distortions(
         &self,
         clock: Clock,
         distortions: &[(u64, Distortion)],
@@ -35,12 +35,12 @@ impl Node {
     }
 
     /// Returns whether new processes need their clocks patched.
-    pub fn has_distortions(&self) -> bool {
+    pub(crate) fn has_distortions(&self) -> bool {
         !self.clocks.lock().is_undistorted()
     }
 
     /// Applies the active distortions to new processes.
-    pub fn patch_new_processes(&self) -> io::Result<()> {
+    pub(crate) fn patch_new_processes(&self) -> io::Result<()> {
         let current = self.current.lock();
         match current.as_ref().filter(|life| life.init.status().is_none()) {
             Some(life) => life
@@ -51,7 +51,7 @@ impl Node {
     }
 
     /// Sets or lifts a resource limit on the node's processes.
-    pub fn limit(
+    pub(crate) fn limit(
         &self,
         resource: Resource,
         amount: Option<u64>,
@@ -89,7 +89,7 @@ impl Node {
     }
 
     /// Lifts every limit. Each is tried; the first failure is returned.
-    pub fn unlimit(&self) -> Result<(), ClusterError> {
+    pub(crate) fn unlimit(&self) -> Result<(), ClusterError> {
         let mut outcome = Ok(());
         for resource in [
             Resource::CpuPercent,

@@ -15,7 +15,7 @@ use crate::process::scope::{Process, Scope, evidence, gone, is_alive};
 
 impl Node {
     /// Acts on the program at this index, and returns the evidence.
-    pub fn on_program(&self, at: u8, action: ProgramAction) -> Result<Value, ClusterError> {
+    pub(crate) fn on_program(&self, at: u8, action: ProgramAction) -> Result<Value, ClusterError> {
         let current = self.current.lock();
         let Some(life) = current.as_ref().filter(|life| life.init.status().is_none()) else {
             return Ok(Value::Nil);

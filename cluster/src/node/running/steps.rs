@@ -12,12 +12,12 @@ use crate::process::init::Begin;
 
 impl Node {
     /// Runs the `prepare` commands in the node's environment.
-    pub fn prepare(&self) -> Result<(), ClusterError> {
+    pub(crate) fn prepare(&self) -> Result<(), ClusterError> {
         self.prepare_with(self.spec.prepare.clone())
     }
 
     /// Like `prepare`, with other commands.
-    pub fn prepare_with(&self, mut commands: Vec<NodeCommand>) -> Result<(), ClusterError> {
+    pub(crate) fn prepare_with(&self, mut commands: Vec<NodeCommand>) -> Result<(), ClusterError> {
         commands.iter_mut().for_each(make_path_absolute);
         self.run_steps("prepare", &commands)?;
         // A real installation reaches the disk long before the first power loss.
@@ -28,7 +28,7 @@ impl Node {
     }
 
     /// Runs these commands where the node ran, after its last stop.
-    pub fn tear_down(&self, commands: &[NodeCommand]) -> Result<(), ClusterError> {
+    pub(crate) fn tear_down(&self, commands: &[NodeCommand]) -> Result<(), ClusterError> {
         self.run_steps("tear down", commands)
             .map_err(|error| match error {
                 ClusterError::NotPrepared {

@@ -10,7 +10,7 @@ use crate::node::spec::Supervision;
 
 impl Node {
     /// Takes this node's part of `supervision`. `control` leads to a host that reaches the node.
-    pub fn supervise(&mut self, supervision: &Supervision, control: Entrance) {
+    pub(crate) fn supervise(&mut self, supervision: &Supervision, control: Entrance) {
         let name = self.spec.name.clone();
         self.restart_policy = supervision.policies.get(&name).copied();
         if let Some(on_start) = supervision.on_start.clone() {
@@ -19,13 +19,13 @@ impl Node {
     }
 
     /// Returns whether its policy starts it again after such an exit.
-    pub fn is_restarted_after(&self, status: ExitStatus) -> bool {
+    pub(crate) fn is_restarted_after(&self, status: ExitStatus) -> bool {
         self.restart_policy.is_some_and(|it| it.covers(status))
     }
 
     /// Starts the node if it has exited and its policy says so. A node that a fault has killed
     /// since then stays down.
-    pub fn revive(&self) -> Result<(), ClusterError> {
+    pub(crate) fn revive(&self) -> Result<(), ClusterError> {
         let limits = self.limits.lock();
         let mut current = self.current.lock();
         let life = (current.as_ref()).filter(|it| !it.is_end_expected.load(Ordering::SeqCst));

@@ -20,7 +20,12 @@ pub(super) struct Capture(Child);
 
 impl Capture {
     /// Captures the packets to and from these peers, except those of ssh. Returns once it listens.
-    pub fn start(agent: &Agent, file: &Path, frame_bytes: u32, peers: &[Ipv4Addr]) -> Result<Self> {
+    pub(crate) fn start(
+        agent: &Agent,
+        file: &Path,
+        frame_bytes: u32,
+        peers: &[Ipv4Addr],
+    ) -> Result<Self> {
         const FAILED: &str = "failed to start tcpdump";
         let hosts: Vec<String> = peers.iter().map(|peer| format!("host {peer}")).collect();
         let filter = format!(

@@ -34,7 +34,7 @@ pub(super) struct Bundle {
 
 impl Bundle {
     /// Collects the files from this machine.
-    pub fn find() -> Result<Self, RemoteError> {
+    pub(crate) fn find() -> Result<Self, RemoteError> {
         let here = |error: io::Error| {
             RemoteError::Here(format!(
                 "failed to collect what this program needs in a container: {error}"
@@ -72,7 +72,7 @@ impl Bundle {
     }
 
     /// Writes the bundle as a tar archive, with `prefix` before each file name.
-    pub fn write(&self, prefix: &str, out: &mut dyn Write) -> io::Result<()> {
+    pub(crate) fn write(&self, prefix: &str, out: &mut dyn Write) -> io::Result<()> {
         let mut archive = tar::Builder::new(out);
         let name = |name: &str| format!("{prefix}{name}");
         append(&mut archive, &name(PROGRAM), &self.own)?;

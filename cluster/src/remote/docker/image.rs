@@ -8,7 +8,6 @@ use super::client::docker;
 /// What a container of an image would run, if the agent did not take its place.
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
-#[non_exhaustive]
 pub struct Image {
     /// The first words of its command.
     pub entrypoint: Option<Vec<String>>,

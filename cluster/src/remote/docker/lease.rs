@@ -47,7 +47,6 @@ const CAPABILITIES: [&str; 2] = ["NET_ADMIN", "SYS_PTRACE"];
 
 /// What a node's container is made of.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Container {
     image: String,
     aliases: Vec<String>,
@@ -75,7 +74,7 @@ pub(in super::super) struct Lease {
 
 impl Lease {
     /// Creates a network, and a container of its image for each node. Does not start the agents.
-    pub fn take(containers: &[Container], nodes: &[Name]) -> Result<Self, RemoteError> {
+    pub(crate) fn take(containers: &[Container], nodes: &[Name]) -> Result<Self, RemoteError> {
         let mut known = BTreeMap::new();
         for Container { image, .. } in containers {
             if !known.contains_key(image) {
@@ -105,7 +104,7 @@ impl Lease {
     }
 
     /// Like `take`, for one container whose image holds only the bundle.
-    pub fn take_own(node: &str) -> Result<Self, RemoteError> {
+    pub(crate) fn take_own(node: &str) -> Result<Self, RemoteError> {
         let bundle = Bundle::find()?;
         let mut lease = Lease::begin()?;
         let label = format!("LABEL {RUN}={} {CONTROLLER}={}", lease.token, controller());
@@ -228,7 +227,7 @@ impl Lease {
     }
 
     /// Copies a file or folder into a node's container. Unlike a mount, the copy is the node's own.
-    pub fn copy(&self, node: &str, from: &Path, to: &str) -> Result<(), RemoteError> {
+    pub(crate) fn copy(&self, node: &str, from: &Path, to: &str) -> Result<(), RemoteError> {
         let (to, mut packed) = (to.trim_start_matches('/'), Ok(()));
         // An archive also makes the folders on the way.
         let mut write = |out: &mut dyn Write| {
@@ -254,7 +253,11 @@ impl Lease {
     }
 
     /// Starts the agent in a node's container. Also returns the container's address.
-    pub fn open(&self, node: &str, on_life: OnLife) -> Result<(Session, Ipv4Addr), RemoteError> {
+    pub(crate) fn open(
+        &self,
+        node: &str,
+        on_life: OnLife,
+    ) -> Result<(Session, Ipv4Addr), RemoteError> {
         let name = self.name(node);
         let mut command = Command::new("docker");
         command.args(["start", "--attach", "--interactive", &name]);
@@ -284,7 +287,7 @@ impl Lease {
     ///
     /// # Errors
     /// Fails if a resource could not be removed.
-    pub fn end(mut self) -> Result<(), RemoteError> {
+    pub(crate) fn end(mut self) -> Result<(), RemoteError> {
         self.remove()
     }
 

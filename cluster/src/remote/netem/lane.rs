@@ -30,7 +30,7 @@ pub(super) struct Traffic {
 
 impl Lane {
     /// Returns the lane of a port, or of all ports that no rule names. `None` if no rule applies.
-    pub fn of(rules: &[Shaping], peer: Ipv4Addr, port: Option<u16>) -> Option<Self> {
+    pub(crate) fn of(rules: &[Shaping], peer: Ipv4Addr, port: Option<u16>) -> Option<Self> {
         let applies = |rule: &&Shaping| {
             rule.peers.contains(&peer)
                 && (rule.ports.is_empty() || port.is_some_and(|it| rule.ports.contains(&it)))
@@ -41,7 +41,7 @@ impl Lane {
     }
 
     /// Returns the options of the netem: chances and delays add up, the lowest rate wins.
-    pub fn options(&self) -> String {
+    pub(crate) fn options(&self) -> String {
         let (mut mean_us, mut jitter_us, mut distribution) = (0, 0, Distribution::Uniform);
         let (mut limits, mut keeps_order) = (Vec::new(), false);
         for treatment in self.treatments() {
@@ -89,7 +89,7 @@ impl Lane {
 
     /// Adds the traffic to the counts of each fault. netem counts only packets and drops, so the
     /// causes of drops, and the other figures, are expected values, rounded down.
-    pub fn count(&self, traffic: Traffic, all: &mut BTreeMap<u64, RuleCounts>) {
+    pub(crate) fn count(&self, traffic: Traffic, all: &mut BTreeMap<u64, RuleCounts>) {
         let passed = traffic.sent + traffic.held;
         let packets = passed + traffic.dropped;
         let is_limit = |treatment| matches!(treatment, Treatment::Limit { .. });

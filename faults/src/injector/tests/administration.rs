@@ -82,7 +82,7 @@ fn a_replacement_takes_each_step_once_and_in_order_wherever_it_is_interrupted() 
         heal(&mut injector, 1, &cluster);
         cluster.fail_after(None);
         injector.heal_all(&cluster);
-        assert!(cluster.is_healthy() && injector.ledger().open().is_empty());
+        assert!(cluster.is_healthy() && cluster.log.open_undos().is_empty());
         let mut calls = calls(&cluster);
         calls.retain(|call| call != "kill n1");
         let all = "dismiss n1, make n1 Outside, empty n1, make n1 Voter, start n1";

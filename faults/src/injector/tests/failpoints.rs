@@ -26,12 +26,12 @@ fn a_node_that_panics_is_killed_and_one_that_a_start_arms_is_restarted() {
     let mut injector = injector(&cluster);
     begin_and_inject(&mut injector, 1, on_all(FailpointAction::Crash), &cluster);
     assert_eq!(calls(&cluster, seen, "kill"), "kill n3");
-    injector.beat(1, &cluster);
+    injector.beat_while(1, &cluster, &mut |_| std::time::Duration::MAX);
     assert!(!injector.has_fired(1, &cluster));
     cluster.pass_failpoints("n2");
     assert!(injector.has_fired(1, &cluster));
-    injector.beat(1, &cluster);
-    injector.beat(1, &cluster);
+    injector.beat_while(1, &cluster, &mut |_| std::time::Duration::MAX);
+    injector.beat_while(1, &cluster, &mut |_| std::time::Duration::MAX);
     assert_eq!(calls(&cluster, seen, "kill"), "kill n2");
     let healed = heal(&mut injector, 1, &cluster);
     let kills = calls(&cluster, seen, "kill");

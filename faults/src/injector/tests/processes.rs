@@ -68,7 +68,7 @@ pub(super) fn any_action(target: Role) -> impl Strategy<Value = Action> {
 }
 
 fn beat(injector: &mut Injector, id: u64, cluster: &Fake) {
-    let failed = injector.beat(id, cluster);
+    let failed = injector.beat_while(id, cluster, &mut |_| std::time::Duration::MAX);
     assert_eq!(failed, None, "nothing fails here");
 }
 

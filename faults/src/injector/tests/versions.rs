@@ -42,7 +42,7 @@ fn check(steps: &[(&str, Action, &str)]) {
                 action.clone(),
                 &cluster,
             )),
-            "." => injector.beat(id, &cluster),
+            "." => injector.beat_while(id, &cluster, &mut |_| std::time::Duration::MAX),
             _ => injector.heal(id, &cluster),
         };
         let failed = event.is_some_and(|event| event.phase == Error);
@@ -127,7 +127,7 @@ fn evidence_shows_the_old_and_the_new_version() {
     let evidence = "{\"n1\" {\"gone\" [0], \"by\" \"SIGTERM\", \"before\" {\"version\" \"1\", \
                     \"pid\" 0}, \"now\" {\"version\" \"2\", \"pid\" 4}}}";
     assert_eq!(upgraded.evidence.to_string(), evidence);
-    let ledger = cluster.log.ledger_text();
+    let ledger = cluster.log.lines().concat();
     let noted = r#"{"note":"undo","id":2,"undo":"finish-upgrade"}"#;
     assert!(ledger.contains(noted), "{ledger}");
     let finished = heal(&mut injector, 2, &cluster);

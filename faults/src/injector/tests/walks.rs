@@ -79,10 +79,10 @@ fn any_walk() -> impl Strategy<Value = (usize, Vec<Move>)> {
 }
 
 /// Returns the links that the ledger's open undos name.
-fn links_of_open(injector: &Injector) -> Vec<Link> {
-    let mut links: Vec<_> = injector
-        .ledger()
-        .open()
+fn links_of_open(cluster: &Fake) -> Vec<Link> {
+    let mut links: Vec<_> = cluster
+        .log
+        .open_undos()
         .iter()
         .filter_map(|(_, undo)| match undo {
             Undo::Rejoin(links) | Undo::Clear(links) => Some(links.clone()),
@@ -121,7 +121,7 @@ proptest! {
                     injector.heal(id as u64, &cluster);
                     injector.heal(id as u64, &cluster);
                 }
-                Move::Beat(id) => drop(injector.beat(id as u64, &cluster)),
+                Move::Beat(id) => drop(injector.beat_while(id as u64, &cluster, &mut |_| std::time::Duration::MAX)),
                 Move::Exhaust(node) => {
                     for resource in RESOURCES {
                         cluster.exhaust(&names[node], resource);
@@ -130,8 +130,9 @@ proptest! {
                 Move::FailAfter(calls) => cluster.fail_after(Some(calls)),
                 Move::StopFailing => cluster.fail_after(None),
             }
-            let written = open_undos(&cluster.log.ledger_text()).expect("the ledger is readable");
-            prop_assert_eq!(&written, injector.ledger().open());
+            let written = cluster.log.open_undos().into_iter().map(|(id, _)| id);
+            let open = injector.healing_order();
+            prop_assert_eq!(std::collections::BTreeSet::from_iter(written), open.into_iter().collect());
         }
         cluster.fail_after(None);
         for fault in injector.heal_all(&cluster) {
@@ -141,8 +142,7 @@ proptest! {
         // Every upgrade is finished, and no rollback is active.
         let versions = cluster.running_versions();
         prop_assert!(versions.split(' ').all(|one| versions.starts_with(one)), "{}", versions);
-        prop_assert!(injector.ledger().open().is_empty());
-        prop_assert!(open_undos(&cluster.log.ledger_text()).expect("readable").is_empty());
+        prop_assert!(cluster.log.open_undos().is_empty());
     }
 
     /// While no call fails, the links cut are those of the partitions in force, and a node is
@@ -157,10 +157,10 @@ proptest! {
                     drop(begin_and_inject(&mut injector, id, action, &cluster));
                 }
                 Move::Heal(id) | Move::HealTwice(id) => drop(injector.heal(id as u64, &cluster)),
-                Move::Beat(id) => drop(injector.beat(id as u64, &cluster)),
+                Move::Beat(id) => drop(injector.beat_while(id as u64, &cluster, &mut |_| std::time::Duration::MAX)),
                 _ => {}
             }
-            prop_assert_eq!(cluster.cuts(), links_of_open(&injector));
+            prop_assert_eq!(cluster.cuts(), links_of_open(&cluster));
             for node in cluster.nodes() {
                 let named = |wanted: &[Kind]| injector
                     .active()

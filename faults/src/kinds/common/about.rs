@@ -30,7 +30,6 @@ pub(crate) enum InWalks {
 
 /// What a fault acts on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Family {
     /// The processes of nodes.
     Process,
@@ -77,7 +76,6 @@ pub(crate) enum Needs {
 
 /// What becomes of the processes of a fault's targets.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Processes {
     /// They keep running, and an exit is the system's failure.
     Untouched,
@@ -280,7 +278,7 @@ impl Kind {
     }
 
     /// Returns whether the fault is a failpoint or a rule on disks, which fire when a node meets them.
-    pub fn fires(self) -> bool {
+    pub(crate) fn fires(self) -> bool {
         self.needs_failpoints()
             || self.needs_disk() && !self.silences_nodes() && !self.damage_lasts()
     }

@@ -47,7 +47,7 @@ fn is_visible_at_once(distortion: Distortion) -> bool {
 
 impl Site<'_> {
     /// Adds a distortion to this clock of the nodes.
-    pub fn distort(&mut self, clock: Clock, distortion: Distortion) -> Effect {
+    pub(crate) fn distort(&mut self, clock: Clock, distortion: Distortion) -> Effect {
         let mut effect = Effect::on_each(self.nodes(), |node| {
             // Record it even if the call fails: some processes may have been changed.
             let held = self.holds.clocks.entry((node.clone(), clock)).or_default();
@@ -63,7 +63,7 @@ impl Site<'_> {
     }
 
     /// Removes the distortion that this fault added.
-    pub fn undistort(&mut self, clock: Clock, distortion: Distortion) -> Effect {
+    pub(crate) fn undistort(&mut self, clock: Clock, distortion: Distortion) -> Effect {
         let mut effect = Effect::on_each(self.nodes(), |node| {
             let held = self.holds.clocks.entry((node.clone(), clock)).or_default();
             held.retain(|(fault, _)| *fault != self.id);

@@ -24,7 +24,7 @@ pub(crate) fn victims(draws: &mut Draws<'_>, deck: &'static str) -> Option<Role>
 
 impl Effect {
     /// Marks the fault as effective if the evidence of any node lists damage.
-    pub fn by_damage(mut self) -> Self {
+    pub(crate) fn by_damage(mut self) -> Self {
         let is_done = |done: &Value| done.as_list().is_some_and(|done| !done.is_empty());
         self.effective = Some(self.any(is_done));
         self
@@ -33,7 +33,7 @@ impl Effect {
 
 impl Site<'_> {
     /// Kills the nodes, holds them down for this fault, and harms their files.
-    pub fn kill_and_harm(&mut self, harm: &Harm) -> Effect {
+    pub(crate) fn kill_and_harm(&mut self, harm: &Harm) -> Effect {
         let killed = self.kill();
         if !killed.errors.is_empty() {
             let effective = Some(false);

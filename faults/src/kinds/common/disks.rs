@@ -21,14 +21,14 @@ pub(crate) const TARGETS: [Role; 6] = [
 
 impl Site<'_> {
     /// Installs a rule on the nodes' disks. Its effect is unknown until it is lifted.
-    pub fn impose_on_disks(&self, rule: &DiskRule) -> Effect {
+    pub(crate) fn impose_on_disks(&self, rule: &DiskRule) -> Effect {
         Effect::on_each(self.nodes(), |node| {
             self.target.disks()?.impose(node, self.id, rule)
         })
     }
 
     /// Removes this fault's rule, and restarts the nodes that exited.
-    pub fn lift_from_disks(&self) -> Effect {
+    pub(crate) fn lift_from_disks(&self) -> Effect {
         let mut effect = Effect::on_each(self.nodes(), |node| {
             let hits = self.target.disks()?.lift(node, self.id)?;
             if !self.holds.down.is_held(node) {

@@ -50,7 +50,7 @@ pub(crate) struct Draws<'a> {
 
 impl<'a> Draws<'a> {
     /// Creates a source with no cards dealt yet.
-    pub fn new(stream: Stream, nodes: &'a [Name]) -> Self {
+    pub(crate) fn new(stream: Stream, nodes: &'a [Name]) -> Self {
         Draws {
             stream,
             nodes,
@@ -63,18 +63,18 @@ impl<'a> Draws<'a> {
     /// Deals the next card of the named deck, or `None` if `cards` is empty. The deck is reshuffled
     /// only when it runs out, so every choice comes up regularly. Callers must always pass the same
     /// cards for the same name.
-    pub fn deal<T: Clone>(&mut self, deck: &'static str, cards: &[T]) -> Option<T> {
+    pub(crate) fn deal<T: Clone>(&mut self, deck: &'static str, cards: &[T]) -> Option<T> {
         let left = self.decks.entry((deck, self.nodes.len())).or_default();
         self.stream.deal(left, cards)
     }
 
     /// Deals a target role for a node fault from the named deck.
-    pub fn target(&mut self, deck: &'static str) -> Option<Role> {
+    pub(crate) fn target(&mut self, deck: &'static str) -> Option<Role> {
         self.target_among(deck, &TARGETS)
     }
 
     /// Deals one of `roles` from the named deck, omitting roles that select no node.
-    pub fn target_among(&mut self, deck: &'static str, roles: &[Role]) -> Option<Role> {
+    pub(crate) fn target_among(&mut self, deck: &'static str, roles: &[Role]) -> Option<Role> {
         let leader = self.nodes.first().map(|node| &**node);
         let possible = |role: &&Role| !role.resolve(self.nodes, leader).is_empty();
         let roles: Vec<Role> = roles.iter().filter(possible).copied().collect();
@@ -82,7 +82,7 @@ impl<'a> Draws<'a> {
     }
 
     /// Draws from `least..=most` so that each doubling is about as likely as any other.
-    pub fn spread(&mut self, least: u64, most: u64) -> u64 {
+    pub(crate) fn spread(&mut self, least: u64, most: u64) -> u64 {
         let (least, most) = (least.max(1), most.max(least).max(1));
         loop {
             let from = least << self.stream.below(u64::from((most / least).ilog2()) + 1);
@@ -94,12 +94,12 @@ impl<'a> Draws<'a> {
     }
 
     /// Returns `usual`, or a number spread over this range if parameters come from their whole range.
-    pub fn wide(&mut self, usual: u64, least: u64, most: u64) -> u64 {
+    pub(crate) fn wide(&mut self, usual: u64, least: u64, most: u64) -> u64 {
         self.election_ms.map_or(usual, |_| self.spread(least, most))
     }
 
     /// The same for a time, from a hundredth of an election timeout to ten.
-    pub fn wide_ms(&mut self, usual_ms: u64) -> u64 {
+    pub(crate) fn wide_ms(&mut self, usual_ms: u64) -> u64 {
         let election_ms = self.election_ms.unwrap_or_default();
         self.wide(
             usual_ms,
@@ -109,7 +109,7 @@ impl<'a> Draws<'a> {
     }
 
     /// Draws uniformly from `least..=most`.
-    pub fn between(&mut self, least: u64, most: u64) -> u64 {
+    pub(crate) fn between(&mut self, least: u64, most: u64) -> u64 {
         least.saturating_add(
             self.stream
                 .below(most.saturating_sub(least).saturating_add(1)),

@@ -20,7 +20,7 @@ pub(crate) struct Effect {
 impl Effect {
     /// Calls `act` for each node and continues after errors. The evidence maps each node to the
     /// value that its call returned.
-    pub fn on_each(
+    pub(crate) fn on_each(
         nodes: &[Name],
         mut act: impl FnMut(&Name) -> Result<Value, TargetError>,
     ) -> Effect {
@@ -37,12 +37,12 @@ impl Effect {
     }
 
     /// Returns whether any node's evidence from `on_each` satisfies the predicate.
-    pub fn any(&self, shows_effect: impl Fn(&Value) -> bool) -> bool {
+    pub(crate) fn any(&self, shows_effect: impl Fn(&Value) -> bool) -> bool {
         entries(&self.evidence).any(|(_, found)| shows_effect(found))
     }
 
     /// Like [`any`](Self::any), for evidence that has a type. Evidence of another shape is skipped.
-    pub fn shows<T: DeserializeOwned>(&self, shows_effect: impl Fn(T) -> bool) -> bool {
+    pub(crate) fn shows<T: DeserializeOwned>(&self, shows_effect: impl Fn(T) -> bool) -> bool {
         self.any(|found| from_value(found).is_some_and(&shows_effect))
     }
 }

@@ -87,7 +87,7 @@ pub(crate) struct Site<'a> {
 }
 
 impl<'a> Site<'a> {
-    pub fn new(
+    pub(crate) fn new(
         id: u64,
         prepared: &'a Prepared,
         target: &'a dyn Target,
@@ -104,7 +104,7 @@ impl<'a> Site<'a> {
 
     /// Makes a call that waits for the system. Other faults are healed meanwhile, and those that
     /// aim at a join or a stop begin, so `holds` may have changed afterwards.
-    pub fn wait<T: Send>(&mut self, call: impl FnOnce(&dyn Target) -> T + Send) -> T {
+    pub(crate) fn wait<T: Send>(&mut self, call: impl FnOnce(&dyn Target) -> T + Send) -> T {
         let target = self.target;
         let Some(meanwhile) = &mut self.meanwhile else {
             return call(target);
@@ -121,12 +121,12 @@ impl<'a> Site<'a> {
     }
 
     /// Returns the nodes that the fault acts on.
-    pub fn nodes(&self) -> &'a [Name] {
+    pub(crate) fn nodes(&self) -> &'a [Name] {
         &self.prepared.targets
     }
 
     /// Returns all nodes of the fault's group.
-    pub fn group(&self) -> Vec<Name> {
+    pub(crate) fn group(&self) -> Vec<Name> {
         let mut nodes = self.target.nodes();
         nodes.retain(|node| !self.prepared.outside.contains(node));
         nodes

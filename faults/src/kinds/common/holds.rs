@@ -51,35 +51,35 @@ pub(crate) struct Holds {
 
 impl Holds {
     /// Returns whether every node is known to be a voter.
-    pub fn are_members_settled(&self) -> bool {
+    pub(crate) fn are_members_settled(&self) -> bool {
         self.without_vote.0.is_empty()
             && self.maybe_without_vote.is_empty()
             && self.replacements.is_empty()
     }
 
     /// Returns whether this fault has begun to replace the node, and has not finished.
-    pub fn is_replacing(&self, node: &Name, fault: u64) -> bool {
+    pub(crate) fn is_replacing(&self, node: &Name, fault: u64) -> bool {
         (self.replacements.get(node)).is_some_and(|replacement| replacement.fault == fault)
     }
 
     /// Returns whether a node is being replaced, other than those that a `member-change` keeps out.
-    pub fn awaits_join(&self) -> bool {
+    pub(crate) fn awaits_join(&self) -> bool {
         (self.replacements.keys()).any(|node| !self.without_vote.is_held(node))
     }
 
     /// Returns whether a fault holds the node down, and its processes have ended.
-    pub fn is_gone(&self, node: &Name) -> bool {
+    pub(crate) fn is_gone(&self, node: &Name) -> bool {
         self.down.is_held(node) && !self.stopping.values().any(|stopping| stopping == node)
     }
 
     /// Returns whether a fault has ended or paused the node.
-    pub fn is_away(&self, node: &Name) -> bool {
+    pub(crate) fn is_away(&self, node: &Name) -> bool {
         self.is_gone(node) || self.stopped.is_held(node)
     }
 
     /// Returns `order` with killed and paused nodes moved to the end. Another process fault would
     /// have no effect on them.
-    pub fn running_first(&self, order: &[Name]) -> Vec<Name> {
+    pub(crate) fn running_first(&self, order: &[Name]) -> Vec<Name> {
         let mut order = order.to_vec();
         // Stable, so that the others keep their order.
         order.sort_by_key(|node| self.is_away(node));
@@ -99,12 +99,12 @@ impl<T> Default for Holders<T> {
 
 impl<T: Ord + Clone> Holders<T> {
     /// Adds this fault's hold on the item.
-    pub fn hold(&mut self, item: &T, fault: u64) {
+    pub(crate) fn hold(&mut self, item: &T, fault: u64) {
         self.0.entry(item.clone()).or_default().insert(fault);
     }
 
     /// Removes this fault's hold. Returns whether the item is now free.
-    pub fn release(&mut self, item: &T, fault: u64) -> bool {
+    pub(crate) fn release(&mut self, item: &T, fault: u64) -> bool {
         let Some(holders) = self.0.get_mut(item) else {
             return true;
         };
@@ -117,12 +117,12 @@ impl<T: Ord + Clone> Holders<T> {
     }
 
     /// Removes all holds on the item.
-    pub fn release_all(&mut self, item: &T) {
+    pub(crate) fn release_all(&mut self, item: &T) {
         self.0.remove(item);
     }
 
     /// Returns whether any fault holds the item.
-    pub fn is_held(&self, item: &T) -> bool {
+    pub(crate) fn is_held(&self, item: &T) -> bool {
         self.0.contains_key(item)
     }
 }

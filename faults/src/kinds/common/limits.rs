@@ -25,7 +25,7 @@ pub(crate) struct Limited {
 
 impl Site<'_> {
     /// Applies this fault's limit to the nodes. Its effect is unknown until a node reaches the limit.
-    pub fn limit(&mut self, resource: Resource, amount: u64) -> Effect {
+    pub(crate) fn limit(&mut self, resource: Resource, amount: u64) -> Effect {
         let mut is_reached = false;
         let mut effect = Effect::on_each(self.nodes(), |node| {
             // Only a CPU quota carries over to the next start of a node that is down.
@@ -63,7 +63,7 @@ impl Site<'_> {
     }
 
     /// Removes this fault's limits. The limits of other faults remain.
-    pub fn lift_limit(&mut self, resource: Resource) -> Effect {
+    pub(crate) fn lift_limit(&mut self, resource: Resource) -> Effect {
         let mut was_reached = false;
         let mut effect = Effect::on_each(self.nodes(), |node| {
             let place = (resource, node.clone());

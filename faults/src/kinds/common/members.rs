@@ -25,7 +25,7 @@ pub(crate) fn with_leader(aim: Aim<'_>, order: &[Name], leader: Option<&str>) ->
 
 impl Site<'_> {
     /// Asks for a [change](crate::target::Membership::change) of members, and waits for it.
-    pub fn change(
+    pub(crate) fn change(
         &mut self,
         node: &str,
         part: Part,
@@ -52,12 +52,12 @@ pub(crate) struct Reported {
 }
 
 impl Reported {
-    pub fn of(evidence: &Value) -> Option<Self> {
+    pub(crate) fn of(evidence: &Value) -> Option<Self> {
         from_value(evidence)
     }
 
     /// Returns whether the list gives the node this part. The change may not be committed yet.
-    pub fn shows(&self, node: &str, part: Part) -> bool {
+    pub(crate) fn shows(&self, node: &str, part: Part) -> bool {
         let is_in = |nodes: &[String]| nodes.iter().any(|it| it == node);
         part == match (is_in(&self.members), is_in(&self.learners)) {
             (_, true) => Part::Learner,
@@ -67,7 +67,7 @@ impl Reported {
     }
 
     /// Returns whether the cluster has also agreed.
-    pub fn confirms(&self, node: &str, part: Part) -> bool {
+    pub(crate) fn confirms(&self, node: &str, part: Part) -> bool {
         self.agreed && self.shows(node, part)
     }
 }

@@ -87,7 +87,7 @@ pub(crate) struct DrawnScope {
 
 impl DrawnScope {
     /// Draws a scope from the kind's own decks. Returns `None` with fewer than two nodes.
-    pub fn draw(draws: &mut Draws<'_>, decks: [&'static str; 3]) -> Option<Self> {
+    pub(crate) fn draw(draws: &mut Draws<'_>, decks: [&'static str; 3]) -> Option<Self> {
         use Role::{All, Follower, Leader, Minority, One};
         if draws.nodes.len() < 2 {
             return None;
@@ -225,7 +225,7 @@ impl<T: PacketFault> FaultKind for T {
 
 impl<'a> Site<'a> {
     /// Adds a rule for the fault's links. Its effect is unknown until packets match it.
-    pub fn impose_on_links(&mut self, ports: &[u16], treatment: Treatment) -> Effect {
+    pub(crate) fn impose_on_links(&mut self, ports: &[u16], treatment: Treatment) -> Effect {
         let rule = Rule {
             fault: self.id,
             links: self.prepared.links.clone(),
@@ -247,7 +247,7 @@ impl<'a> Site<'a> {
     }
 
     /// Removes this fault's rule. `report` names its counters and says if they show an effect.
-    pub fn lift_from_links(
+    pub(crate) fn lift_from_links(
         &mut self,
         report: impl FnOnce(&RuleCounts) -> (Vec<(&'static str, u64)>, bool),
     ) -> Effect {

@@ -35,7 +35,7 @@ pub(crate) fn lists_killed_process(evidence: &Value) -> bool {
 
 impl Site<'_> {
     /// Kills the nodes, and holds them down for this fault.
-    pub fn kill(&mut self) -> Effect {
+    pub(crate) fn kill(&mut self) -> Effect {
         let mut effect = Effect::on_each(self.nodes(), |node| {
             // Held even if the call fails: some of its processes may be gone.
             self.holds.down.hold(node, self.id);
@@ -47,7 +47,7 @@ impl Site<'_> {
     }
 
     /// Kills a node without holding it down.
-    pub fn end(&mut self, node: &Name) -> Result<Value, TargetError> {
+    pub(crate) fn end(&mut self, node: &Name) -> Result<Value, TargetError> {
         let pids = self.target.kill(node)?;
         // The stopped processes are gone; those of a restart will run.
         self.holds.stopped.release_all(node);
@@ -55,7 +55,7 @@ impl Site<'_> {
     }
 
     /// Shuts a node down gracefully. A paused node cannot handle SIGTERM, so it gets no time.
-    pub fn terminate(&mut self, node: &Name, grace_ms: u64) -> Result<Value, TargetError> {
+    pub(crate) fn terminate(&mut self, node: &Name, grace_ms: u64) -> Result<Value, TargetError> {
         let is_stopped = self.holds.stopped.is_held(node);
         let grace_ms = if is_stopped { 0 } else { grace_ms };
         let ended = self.wait(|target| target.terminate(node, grace_ms))?;
@@ -64,7 +64,7 @@ impl Site<'_> {
     }
 
     /// Releases this fault's hold on the nodes, and starts those that no other fault holds down.
-    pub fn start(&mut self) -> Effect {
+    pub(crate) fn start(&mut self) -> Effect {
         Effect::on_each(self.nodes(), |node| {
             if self.holds.down.release(node, self.id) {
                 self.target.start(node)
@@ -76,7 +76,7 @@ impl Site<'_> {
 
     /// Restarts nodes that exited because of the fault just healed. Skips nodes that are running or
     /// that another fault holds down.
-    pub fn start_ended(&self) -> Vec<TargetError> {
+    pub(crate) fn start_ended(&self) -> Vec<TargetError> {
         let nodes = self.nodes().iter();
         let to_run = nodes.filter(|node| !self.holds.down.is_held(node));
         to_run

@@ -8,12 +8,12 @@ use crate::target::{Name, ProgramAction};
 
 impl Site<'_> {
     /// Returns the one program that the fault hits, if it does not hit whole nodes.
-    pub fn program(&self) -> Option<Name> {
+    pub(crate) fn program(&self) -> Option<Name> {
         self.prepared.choices.program.clone()
     }
 
     /// Acts on that program of each node, unless another fault holds it or its node as it is.
-    pub fn on_program(&mut self, program: &Name, action: ProgramAction) -> Effect {
+    pub(crate) fn on_program(&mut self, program: &Name, action: ProgramAction) -> Effect {
         Effect::on_each(self.nodes(), |node| {
             let (holds, own) = (&mut *self.holds, (node.clone(), program.clone()));
             let is_free = match action {

@@ -43,7 +43,7 @@ pub(crate) struct Steps<'a, 'site> {
 
 impl<'site> Steps<'_, 'site> {
     /// Begins the replacement. From now on the node may exit, as a removed member may.
-    pub fn begin(&mut self) -> Result<(), TargetError> {
+    pub(crate) fn begin(&mut self) -> Result<(), TargetError> {
         self.site.target.replacements()?.dismiss(self.node)?;
         let replacement = Replacement {
             fault: self.site.id,
@@ -57,7 +57,7 @@ impl<'site> Steps<'_, 'site> {
 
     /// Asks for the removal or the addition, and advances if the cluster confirms it. Returns the
     /// cluster's report either way.
-    pub fn ask(&mut self, part: Part) -> Result<Value, TargetError> {
+    pub(crate) fn ask(&mut self, part: Part) -> Result<Value, TargetError> {
         let (node, leader) = (self.node, self.replacement()?.leader.clone());
         let report = (self.site).change(node, part, leader.as_deref(), self.wait_ms)?;
         let replacement = self.replacement()?;
@@ -72,7 +72,7 @@ impl<'site> Steps<'_, 'site> {
     }
 
     /// Like `ask`, but fails unless the cluster confirms the change.
-    pub fn require(&mut self, part: Part) -> Result<Value, TargetError> {
+    pub(crate) fn require(&mut self, part: Part) -> Result<Value, TargetError> {
         let (report, node) = (self.ask(part)?, self.node);
         let step = match part {
             Part::Outside => "removal",
@@ -87,7 +87,7 @@ impl<'site> Steps<'_, 'site> {
     }
 
     /// Kills the node, and keeps it down until it joins.
-    pub fn stop(&mut self) -> Result<(), TargetError> {
+    pub(crate) fn stop(&mut self) -> Result<(), TargetError> {
         let (fault, node) = (self.replacement()?.fault, self.node);
         let was_down = self.site.holds.down.is_held(node);
         self.site.holds.down.hold(node, fault);
@@ -99,7 +99,7 @@ impl<'site> Steps<'_, 'site> {
     }
 
     /// Takes every step that is left, and those of other replacements that must come first.
-    pub fn finish(&mut self) -> Result<Value, TargetError> {
+    pub(crate) fn finish(&mut self) -> Result<Value, TargetError> {
         let stages = self.site.holds.replacements.iter();
         let stages = Vec::from_iter(stages.map(|(node, other)| (node.clone(), other.stage)));
         for (other, stage) in &stages {

@@ -8,8 +8,7 @@ use crate::target::{Link, Name};
 /// The action that undoes a fault. It is plain data, so it can be recorded before injection.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
-pub enum Undo {
+pub(crate) enum Undo {
     /// Start these nodes.
     Start(Vec<Name>),
     /// Resume these nodes.

@@ -34,12 +34,12 @@ pub(crate) struct Upgrading {
 
 impl VersionState {
     /// Returns the version that the node was upgraded to.
-    pub fn reached(&self, node: &Name) -> usize {
+    pub(crate) fn reached(&self, node: &Name) -> usize {
         self.reached.get(node).copied().unwrap_or(0)
     }
 
     /// Records the version that the node was upgraded to.
-    pub fn reach(&mut self, node: &Name, version: usize) {
+    pub(crate) fn reach(&mut self, node: &Name, version: usize) {
         self.reached.insert(node.clone(), version);
     }
 

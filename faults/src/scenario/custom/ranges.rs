@@ -18,7 +18,7 @@ pub(super) struct Ranges<'a> {
 
 impl Ranges<'_> {
     /// Returns the value of a field as an ordinary schedule has it.
-    pub fn fill(&mut self, field: &str, value: &Value) -> Result<Value> {
+    pub(crate) fn fill(&mut self, field: &str, value: &Value) -> Result<Value> {
         Ok(match (field, value) {
             ("when" | "after" | "until", Value::Array(all)) => all
                 .iter()

@@ -26,7 +26,7 @@ fn drawn(seed: u64, kinds: &BTreeMap<Kind, u32>, groups: &[Group]) -> Schedule {
     let (mut schedule, scenes) = Schedule::draw_scenarios(&draw, &staging).unwrap();
     let end = scenes.get(1).map_or(u64::MAX, |next| next.first_fault);
     schedule.faults.retain(|fault| fault.id < end);
-    schedule.complete_in(seed, groups);
+    schedule.complete(seed, groups);
     schedule
 }
 
@@ -59,11 +59,7 @@ fn a_walk_is_a_valid_schedule_of_the_given_kinds_on_any_cluster() {
         let mut own = kinds.clone();
         own.retain(|kind, _| !(*kind as u64 + seed).is_multiple_of(7));
         let schedule = drawn(seed, &own, &groups);
-        assert_eq!(
-            schedule.validate_in(&groups, u64::MAX),
-            Ok(()),
-            "seed {seed}"
-        );
+        assert_eq!(schedule.validate(&groups, u64::MAX), Ok(()), "seed {seed}");
         for fault in &schedule.faults {
             assert!(
                 own.contains_key(&fault.action.kind()),
@@ -86,11 +82,7 @@ fn a_walk_hits_every_group() {
     let mut hit = BTreeSet::new();
     for seed in 0..100 {
         let schedule = drawn(seed, &Kind::of_profile(Profile::Explore), &groups);
-        assert_eq!(
-            schedule.validate_in(&groups, u64::MAX),
-            Ok(()),
-            "seed {seed}"
-        );
+        assert_eq!(schedule.validate(&groups, u64::MAX), Ok(()), "seed {seed}");
         let kills_proxy = |fault: &Planned| {
             fault.action.kind() == Kind::Kill && fault.reach.group.as_deref() == Some("proxy")
         };

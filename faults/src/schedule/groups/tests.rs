@@ -29,8 +29,8 @@ fn schedule(entries: &[&str]) -> Result<Schedule, String> {
         ))
     };
     let mut schedule = Schedule::new(entries.iter().map(|it| read(it).expect(it)).collect());
-    schedule.complete_in(1, &groups());
-    let checked = schedule.validate_in(&groups(), 99);
+    schedule.complete(1, &groups());
+    let checked = schedule.validate(&groups(), 99);
     checked.map(|()| schedule).map_err(|it| it.to_string())
 }
 
@@ -159,7 +159,7 @@ fn drawn_faults_are_valid_and_reach_every_group() {
         let mut draw = Draw::new(seed, &kinds, &groups[1].nodes, 300_000, Rhythm::default());
         draw.groups = &groups;
         let schedule = Schedule::draw(&draw).unwrap();
-        assert_eq!(schedule.validate_in(&groups, 300_000), Ok(()));
+        assert_eq!(schedule.validate(&groups, 300_000), Ok(()));
         for Planned { action, reach, .. } in schedule.faults {
             let group = reach.group.unwrap();
             assert!((action.kind(), &*group) != (Kind::Pause, "store"));

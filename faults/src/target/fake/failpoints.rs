@@ -8,7 +8,7 @@ use crate::target::{Arming, Failpoints, TargetError};
 
 impl Fake {
     /// The node passes all its points.
-    pub fn pass_failpoints(&self, node: &str) {
+    pub(crate) fn pass_failpoints(&self, node: &str) {
         let mut state = self.lock();
         let own = state.failpoints.iter_mut().filter(|it| *it.0.0 == *node);
         own.for_each(|(_, (_, has_fired))| *has_fired = true);

@@ -7,7 +7,7 @@ use crate::target::{Names, TargetError, Unavailable};
 
 impl Fake {
     /// Every node looks another up.
-    pub fn look_up(&self) {
+    pub(crate) fn look_up(&self) {
         let mut state = self.lock();
         state.failed_lookups.values_mut().for_each(|it| *it += 1);
     }

@@ -37,7 +37,7 @@ pub(super) struct RawChunk {
 
 impl RawChunk {
     /// Builds a decoding error located `rest_bytes` before the end of the payload.
-    pub fn decode_error(&self, rest_bytes: usize, expected: &'static str) -> DecodeError {
+    pub(crate) fn decode_error(&self, rest_bytes: usize, expected: &'static str) -> DecodeError {
         DecodeError {
             chunk: self.number,
             offset: self.payload.len() - rest_bytes,
@@ -60,7 +60,7 @@ pub(super) struct DecodeError {
 
 impl DecodeError {
     /// Converts to a read error, adding `before` to the event positions.
-    pub fn error(self, before: usize) -> ReadError {
+    pub(crate) fn error(self, before: usize) -> ReadError {
         let first = before + self.first;
         malformed(&format!(
             "chunk {}, events {first} to {}: expected {}, found something else",
@@ -82,7 +82,7 @@ pub(super) struct Chunks<R> {
 
 impl<R: Read> Chunks<R> {
     /// Creates a reader for a history of about `length` bytes.
-    pub fn new(source: Take<R>, length: u64) -> Self {
+    pub(crate) fn new(source: Take<R>, length: u64) -> Self {
         Chunks {
             source,
             length,
@@ -93,7 +93,7 @@ impl<R: Read> Chunks<R> {
     }
 
     /// Reads and decodes all chunks. Returns true if the last one is torn.
-    pub fn read(&mut self, events: &mut Events) -> Result<bool, ReadError> {
+    pub(crate) fn read(&mut self, events: &mut Events) -> Result<bool, ReadError> {
         let (mut stamps, mut contents) = events.halves();
         let mut raw = RawChunk::default();
         while self.next_into(&mut raw)? {
@@ -103,7 +103,7 @@ impl<R: Read> Chunks<R> {
     }
 
     /// Like `read`, but decodes the contents on a second thread if the system grants one.
-    pub fn read_on_two_threads(&mut self, events: &mut Events) -> Result<bool, ReadError> {
+    pub(crate) fn read_on_two_threads(&mut self, events: &mut Events) -> Result<bool, ReadError> {
         let (mut stamps, mut contents) = events.halves();
         let results = thread::scope(|scope| {
             let (to_other, raws) = sync_channel::<Arc<RawChunk>>(WAITING_CHUNKS_MAX);

@@ -33,24 +33,24 @@ pub(crate) struct Chunk {
 }
 
 impl Chunk {
-    pub fn push(&mut self, event: &Event, annotation: impl Into<Annotation>) {
+    pub(crate) fn push(&mut self, event: &Event, annotation: impl Into<Annotation>) {
         self.text_bytes += event.key.as_ref().map_or(0, text_bytes) + text_bytes(&event.value);
         self.text_bytes += event.error.as_ref().map_or(0, |error| error.len());
         self.events.push_with_line(event, annotation, 0);
     }
 
     /// Returns the number of events.
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.events.len()
     }
 
     /// Returns true if the chunk has reached its event or size limit.
-    pub fn is_full(&self) -> bool {
+    pub(crate) fn is_full(&self) -> bool {
         self.len() >= CHUNK_EVENTS_MAX || self.text_bytes >= CHUNK_TEXT_BYTES_MAX
     }
 
     /// Writes and resets the chunk. Does nothing if it is empty.
-    pub fn write(&mut self, out: &mut Vec<u8>) -> io::Result<()> {
+    pub(crate) fn write(&mut self, out: &mut Vec<u8>) -> io::Result<()> {
         if !self.events.is_empty() {
             let mut payload = Vec::new();
             encode(&self.events, &mut payload);

@@ -39,7 +39,7 @@ pub(crate) struct Lines {
 }
 
 impl Lines {
-    pub fn new(is_beginning: bool) -> Self {
+    pub(crate) fn new(is_beginning: bool) -> Self {
         Lines {
             builder: HistoryBuilder::new(Style::Json),
             header: None,
@@ -54,7 +54,7 @@ impl Lines {
     /// # Errors
     ///
     /// Fails at the first malformed line. Line numbers continue from `count`.
-    pub fn read(&mut self, block: &[u8], use_fast_path: bool) -> Result<(), ReadError> {
+    pub(crate) fn read(&mut self, block: &[u8], use_fast_path: bool) -> Result<(), ReadError> {
         let mut rest = block;
         while !rest.is_empty() && !self.torn {
             self.count += 1;
@@ -79,7 +79,7 @@ impl Lines {
     }
 
     /// Validates and returns the history.
-    pub fn into_validated(self) -> Result<History, ReadError> {
+    pub(crate) fn into_validated(self) -> Result<History, ReadError> {
         if self.header.is_none() {
             let torn = self.torn;
             let history = self.builder.finish()?;
@@ -91,7 +91,7 @@ impl Lines {
     }
 
     /// Returns the history without validating it.
-    pub fn finish(self) -> History {
+    pub(crate) fn finish(self) -> History {
         let (header, failed_cas) = self.header.unwrap_or_default();
         let (events, passed_over) = self.builder.into_events();
         History {
@@ -130,7 +130,7 @@ impl Lines {
 
     /// Adds an event. After a header, every event needs an index and a time. An event that looks
     /// like a fault must parse as one, so that no fault goes unnoticed.
-    pub fn push(&mut self, fields: Fields) -> Result<(), ReadError> {
+    pub(crate) fn push(&mut self, fields: Fields) -> Result<(), ReadError> {
         let line = fields.line as usize;
         let event = self.builder.push(fields)?;
         let looks_like_fault = event.process == Process::Nemesis

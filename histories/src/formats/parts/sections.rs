@@ -31,7 +31,7 @@ pub(super) struct Sections {
 impl Sections {
     /// Reads the section at `start` and moves `start` to the next. Only the first has the header.
     /// The events are not validated.
-    pub fn read(&mut self, start: &mut Start) -> Result<History, ReadError> {
+    pub(crate) fn read(&mut self, start: &mut Start) -> Result<History, ReadError> {
         self.file
             .seek(SeekFrom::Start(start.offset))
             .map_err(unreadable)?;

@@ -40,7 +40,7 @@ impl Splitter {
     /// # Errors
     ///
     /// Fails if the file cannot be read.
-    pub fn open(path: &Path, memory_bytes: u64) -> Result<Option<Splitter>, ReadError> {
+    pub(crate) fn open(path: &Path, memory_bytes: u64) -> Result<Option<Splitter>, ReadError> {
         let name = path.display().to_string();
         let failed = |error| in_file(&name, unreadable(error));
         // A pipe cannot be read twice. The reader of whole files reports a missing one.
@@ -89,7 +89,7 @@ impl Splitter {
     /// # Errors
     ///
     /// Fails in the same cases as [`read_file`](crate::formats::read_file).
-    pub fn finish(mut self) -> Result<Option<Parts>, ReadError> {
+    pub(crate) fn finish(mut self) -> Result<Option<Parts>, ReadError> {
         while self
             .index_section()
             .map_err(|error| in_file(&self.indexed.name, error))?

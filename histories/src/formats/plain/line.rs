@@ -26,7 +26,7 @@ pub(super) enum Text<'a> {
 }
 
 impl Text<'_> {
-    pub fn not_empty(self) -> Option<Self> {
+    pub(crate) fn not_empty(self) -> Option<Self> {
         (!matches!(self, Text::Long([]))).then_some(self)
     }
 }
@@ -46,7 +46,7 @@ pub(super) struct Line<'a> {
 impl<'a> Line<'a> {
     /// Consumes a line ending, or accepts the end of the text.
     #[inline]
-    pub fn end(&mut self) -> Option<()> {
+    pub(crate) fn end(&mut self) -> Option<()> {
         match self.text.get(self.at..)? {
             [] => Some(()),
             [b'\n', ..] => {
@@ -64,7 +64,7 @@ impl<'a> Line<'a> {
     /// Parses a non-negative integer of up to sixteen digits. The caller must check the next byte,
     /// because `.` or `e` would continue the number.
     #[inline(always)]
-    pub fn natural(&mut self) -> Option<u64> {
+    pub(crate) fn natural(&mut self) -> Option<u64> {
         let first = self.peek()?;
         let (mut number, mut digits) = self.digits()?;
         if digits == 8 {
@@ -98,7 +98,7 @@ impl<'a> Line<'a> {
     }
 
     #[inline(always)]
-    pub fn whole(&mut self) -> Option<i64> {
+    pub(crate) fn whole(&mut self) -> Option<i64> {
         let negative = self.take(b'-');
         let number = self.natural()?.cast_signed();
         Some(if negative { -number } else { number })
@@ -106,14 +106,14 @@ impl<'a> Line<'a> {
 
     /// Consumes `word` if it is next.
     #[inline(always)]
-    pub fn constant(&mut self, word: &[u8]) -> Option<()> {
+    pub(crate) fn constant(&mut self, word: &[u8]) -> Option<()> {
         let rest = self.text.get(self.at..)?;
         rest.starts_with(word).then(|| self.at += word.len())
     }
 
     /// Parses a quoted ASCII string without escapes or control characters.
     #[inline(always)]
-    pub fn text(&mut self) -> Option<Text<'a>> {
+    pub(crate) fn text(&mut self) -> Option<Text<'a>> {
         self.expect(b'"')?;
         let begin = self.at;
         let word = self.word()?;
@@ -153,39 +153,39 @@ impl<'a> Line<'a> {
 
     /// Returns the next eight bytes, or `None` if fewer remain, as at the end of a block.
     #[inline(always)]
-    pub fn word(&self) -> Option<u64> {
+    pub(crate) fn word(&self) -> Option<u64> {
         let chunk = self.text.get(self.at..)?.first_chunk::<8>()?;
         Some(u64::from_le_bytes(*chunk))
     }
 
     #[inline(always)]
-    pub fn spaces(&mut self) {
+    pub(crate) fn spaces(&mut self) {
         while self.peek() == Some(b' ') {
             self.at += 1;
         }
     }
 
     #[inline(always)]
-    pub fn peek(&self) -> Option<u8> {
+    pub(crate) fn peek(&self) -> Option<u8> {
         self.text.get(self.at).copied()
     }
 
     #[inline(always)]
-    pub fn next(&mut self) -> Option<u8> {
+    pub(crate) fn next(&mut self) -> Option<u8> {
         let next = self.peek()?;
         self.at += 1;
         Some(next)
     }
 
     #[inline(always)]
-    pub fn take(&mut self, byte: u8) -> bool {
+    pub(crate) fn take(&mut self, byte: u8) -> bool {
         let next = self.peek() == Some(byte);
         self.at += usize::from(next);
         next
     }
 
     #[inline(always)]
-    pub fn expect(&mut self, byte: u8) -> Option<()> {
+    pub(crate) fn expect(&mut self, byte: u8) -> Option<()> {
         self.take(byte).then_some(())
     }
 }

@@ -30,7 +30,7 @@ pub(super) struct Batch {
 
 impl Batch {
     /// Parses one more row. Returns whether the batch is then full.
-    pub fn parse(
+    pub(crate) fn parse(
         &mut self,
         scanner: &mut Scanner<'_>,
         location: Location,

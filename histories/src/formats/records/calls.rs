@@ -96,7 +96,7 @@ pub(super) struct Calls<'m> {
 }
 
 impl<'m> Calls<'m> {
-    pub fn new(mapping: &'m Mapping, earlier: FxHashSet<Sign>) -> Self {
+    pub(crate) fn new(mapping: &'m Mapping, earlier: FxHashSet<Sign>) -> Self {
         Calls {
             mapping,
             earlier,
@@ -106,20 +106,20 @@ impl<'m> Calls<'m> {
     }
 
     /// Returns true if records were read in a way that later ones disproved.
-    pub fn needs_second_pass(&self) -> bool {
+    pub(crate) fn needs_second_pass(&self) -> bool {
         let both = |signs: [Sign; 2]| signs.iter().all(|it| self.signs.contains(it));
         both([Sign::NullResult, Sign::EmptyResult])
             || both([Sign::DeleteFound, Sign::DeleteMissing])
     }
 
-    pub fn assume(&mut self, assumption: &'static str) {
+    pub(crate) fn assume(&mut self, assumption: &'static str) {
         if !self.assumptions.contains(&assumption) {
             self.assumptions.push(assumption);
         }
     }
 
     /// Returns the name of the operation.
-    pub fn name(&mut self, record: &Record<'_>) -> Result<Cow<'m, str>> {
+    pub(crate) fn name(&mut self, record: &Record<'_>) -> Result<Cow<'m, str>> {
         let field = record.get(Role::Op)?.filter(|it| !it.value.is_nil());
         let word = field.map(|it| word_of(it.value));
         let Some(word) = word.or(record.tag.map(Cow::Borrowed)) else {
@@ -159,7 +159,7 @@ impl<'m> Calls<'m> {
     }
 
     /// Returns the argument of the operation `f`.
-    pub fn argument(&mut self, record: &Record<'_>, f: &str) -> Result<Value> {
+    pub(crate) fn argument(&mut self, record: &Record<'_>, f: &str) -> Result<Value> {
         if let Some(field) = record.stranger {
             return Err(Error::usage(format!(
                 "the field {field} is not known, and may bear on the {f}"
@@ -224,7 +224,7 @@ impl<'m> Calls<'m> {
     }
 
     /// Returns the result of the operation `f`, which was answered with `meaning`.
-    pub fn result(
+    pub(crate) fn result(
         &mut self,
         record: &Record<'_>,
         (f, argument): (&str, &Value),

@@ -18,7 +18,6 @@ const FIELDS_MAX: usize = 256;
 
 /// What some operations were taken for.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Guess {
     /// They succeeded, although the unread field at this path may report an error.
     Success(String),
@@ -64,7 +63,7 @@ enum Look {
 
 impl Guesses {
     /// Notes a success that no status confirms. A result is as good as a status.
-    pub fn note_success(
+    pub(crate) fn note_success(
         &mut self,
         number: u64,
         f: Symbol,
@@ -99,12 +98,12 @@ impl Guesses {
         }
     }
 
-    pub fn count_success(&mut self, f: Symbol) {
+    pub(crate) fn count_success(&mut self, f: Symbol) {
         *self.successes.entry(f).or_default() += 1;
     }
 
     /// Returns the number of such successes, and of the notes on single operations.
-    pub fn tally(&self) -> [usize; 2] {
+    pub(crate) fn tally(&self) -> [usize; 2] {
         let silent = self.fields.values().flat_map(|usage| usage.silent.values());
         let notes = silent
             .map(Vec::len)
@@ -113,7 +112,7 @@ impl Guesses {
     }
 
     /// Notes an addition whose result equals its amount.
-    pub fn note_echo(&mut self, number: u64, record: &Record<'_>, mapping: &Mapping) {
+    pub(crate) fn note_echo(&mut self, number: u64, record: &Record<'_>, mapping: &Mapping) {
         let path = |role| record.first(role).map(|field| field.to_string());
         let name = record.first(Role::Op).map(|field| word_of(field.value));
         // In Jepsen's events, a completion repeats the field of its invocation.
@@ -127,7 +126,7 @@ impl Guesses {
     }
 
     /// Notes an output that was taken for a sign of an unknown outcome, by its status.
-    pub fn note_timeout(&mut self, number: u64, status: String, output: Value) {
+    pub(crate) fn note_timeout(&mut self, number: u64, status: String, output: Value) {
         self.noted
             .entry(Guess::Timeout(status))
             .or_default()
@@ -136,7 +135,7 @@ impl Guesses {
     }
 
     /// A field may report an error if its value looks like one, or if like operations lack it.
-    pub fn finish(self) -> Guessed {
+    pub(crate) fn finish(self) -> Guessed {
         let (mut guessed, total) = (self.noted, self.successes.values().sum());
         // Beside only `ok` and the like, a timeout is the client's.
         guessed.retain(|guess, _| self.has_own_statuses || !matches!(guess, Guess::Timeout(_)));

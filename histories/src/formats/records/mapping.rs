@@ -11,7 +11,6 @@ use crate::value::Value;
 
 /// How to read records and events. The default knows the usual names.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct Mapping {
     /// Whether an operation's argument and result are the record's whole input and output.
     pub is_whole: bool,

@@ -25,7 +25,7 @@ pub(super) struct Metadata {
 
 impl Metadata {
     /// Takes the initial value from a row that is no operation.
-    pub fn add_row(&mut self, row: &Value, mapping: &Mapping) -> Result<()> {
+    pub(crate) fn add_row(&mut self, row: &Value, mapping: &Mapping) -> Result<()> {
         self.rows += 1;
         let field = |role| row.get(mapping.name_in(row, role)?);
         let value = field(Role::Value).filter(|_| is_about_start(row, mapping));
@@ -42,7 +42,7 @@ impl Metadata {
     }
 
     /// Takes the initial value from the members beside the arrays of operations.
-    pub fn add_members(&mut self, members: &Value, mapping: &Mapping) -> Result<()> {
+    pub(crate) fn add_members(&mut self, members: &Value, mapping: &Mapping) -> Result<()> {
         let names = names::members(members).map(|(name, _)| name);
         let others = names.filter(|name| !mapping.gives(name, Role::Initial));
         self.ignored

@@ -68,7 +68,7 @@ pub(crate) enum Role {
 
 impl Role {
     /// Returns true if several fields of a record may have it.
-    pub fn is_shared(self) -> bool {
+    pub(crate) fn is_shared(self) -> bool {
         matches!(self, Role::Ok | Role::Status | Role::Error | Role::Ignore)
     }
 }

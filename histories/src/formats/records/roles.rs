@@ -66,7 +66,7 @@ pub(super) struct Record<'a> {
 impl<'a> Record<'a> {
     /// Returns the field with this role. Fails if two could have it.
     #[inline]
-    pub fn get(&self, role: Role) -> Result<Option<Field<'a>>> {
+    pub(crate) fn get(&self, role: Role) -> Result<Option<Field<'a>>> {
         if !self.rivals.is_empty() {
             self.refuse_rival(role)?;
         }
@@ -92,18 +92,18 @@ impl<'a> Record<'a> {
 
     /// Returns the value with this role, unless it is absent or nil.
     #[inline]
-    pub fn value(&self, role: Role) -> Result<Option<&'a Value>> {
+    pub(crate) fn value(&self, role: Role) -> Result<Option<&'a Value>> {
         let value = self.get(role)?.map(|field| field.value);
         Ok(value.filter(|value| !value.is_nil()))
     }
 
     /// Returns the first field with this role.
-    pub fn first(&self, role: Role) -> Option<Field<'a>> {
+    pub(crate) fn first(&self, role: Role) -> Option<Field<'a>> {
         self.fields[role as usize]
     }
 
     /// Returns the fields that have a role and a value.
-    pub fn all(&self) -> impl Iterator<Item = (Role, Field<'a>)> {
+    pub(crate) fn all(&self) -> impl Iterator<Item = (Role, Field<'a>)> {
         let single = Role::VARIANTS
             .iter()
             .filter_map(|role| Some((*role, self.first(*role)?)));
@@ -113,18 +113,18 @@ impl<'a> Record<'a> {
     }
 
     /// Returns true if a field has this role.
-    pub fn has(&self, role: Role) -> bool {
+    pub(crate) fn has(&self, role: Role) -> bool {
         self.fields[role as usize].is_some()
     }
 
     /// Returns true for the value of a field that no model needs.
-    pub fn ignores(&self, value: &Value) -> bool {
+    pub(crate) fn ignores(&self, value: &Value) -> bool {
         let mut fields = self.bystanders.iter();
         fields.any(|field| ptr::eq(field.value, value))
     }
 
     /// Returns true unless an item of a list is mapped, or several values make up a client, an id or a time.
-    pub fn has_lists_only_as_contents(&self) -> bool {
+    pub(crate) fn has_lists_only_as_contents(&self) -> bool {
         let roles = [Role::Client, Role::Id, Role::Index, Role::Time];
         let mut heading = roles.into_iter().filter_map(|role| self.first(role));
         self.opened.iter().all(|value| value.as_list().is_none())
@@ -132,7 +132,7 @@ impl<'a> Record<'a> {
     }
 
     /// Returns the fields that are not read, and the members of those that are maps.
-    pub fn unread(&self) -> impl Iterator<Item = Field<'a>> {
+    pub(crate) fn unread(&self) -> impl Iterator<Item = Field<'a>> {
         self.others
             .iter()
             .chain(&self.bystanders)
@@ -170,7 +170,7 @@ pub(super) struct Roles<'m> {
 }
 
 impl<'m> Roles<'m> {
-    pub fn new(mapping: &'m Mapping) -> Self {
+    pub(crate) fn new(mapping: &'m Mapping) -> Self {
         Roles {
             mapping,
             known: Default::default(),
@@ -180,7 +180,7 @@ impl<'m> Roles<'m> {
     }
 
     /// Returns the fields of a record by role.
-    pub fn assign<'a>(&mut self, whole: &'a Value) -> Record<'a>
+    pub(crate) fn assign<'a>(&mut self, whole: &'a Value) -> Record<'a>
     where
         'm: 'a,
     {
@@ -222,7 +222,7 @@ impl<'m> Roles<'m> {
     }
 
     /// Describes a path of the mapping that no record had.
-    pub fn missed(&self) -> Option<String> {
+    pub(crate) fn missed(&self) -> Option<String> {
         let mut fields = self.mapping.fields.iter().zip(&self.are_found);
         let ((role, path), _) = fields.find(|((role, path), is_found)| {
             // A run may have no errors. Then no field is left that could be the one meant.

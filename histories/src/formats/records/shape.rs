@@ -68,7 +68,7 @@ pub(super) struct Shape {
 
 impl Shape {
     /// Returns `None` if no row looks like an operation.
-    pub fn of(text: &Text<'_>, mapping: &Mapping) -> Option<Shape> {
+    pub(crate) fn of(text: &Text<'_>, mapping: &Mapping) -> Option<Shape> {
         let (mut shape, mut best, mut preamble) = (None, 0, 0);
         // The error only ends the search. Reading the file meets any real one again.
         let _ = text.rows(mapping, &mut |row| {
@@ -105,7 +105,7 @@ impl Shape {
     }
 
     /// Returns true if the file begins as one of Jepsen's does.
-    pub fn is_standard(&self) -> bool {
+    pub(crate) fn is_standard(&self) -> bool {
         let is_standard = |(name, value): (&str, &Value)| match name {
             "process" | "time" => value.as_int().is_some(),
             "type" => is_in("invoke ok fail info", &word_of(value)),
@@ -116,7 +116,7 @@ impl Shape {
 
     /// Returns the name of a `response` that is the time of return: the counterpart of an `invoke`,
     /// in records that have no other.
-    pub fn response_time(&self, mapping: &Mapping) -> Option<String> {
+    pub(crate) fn response_time(&self, mapping: &Mapping) -> Option<String> {
         let is = |list, name: &str| is_in(list, &String::from_iter(plain(name)));
         let (name, value) =
             names::members(&self.first).find(|(name, _)| is("response resp res", name))?;
@@ -130,7 +130,7 @@ impl Shape {
     }
 
     /// Classifies the row with this number, which counts from 0.
-    pub fn content(
+    pub(crate) fn content(
         &mut self,
         row: &Value,
         number: usize,

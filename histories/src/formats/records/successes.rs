@@ -25,7 +25,7 @@ struct Usage {
 
 impl Successes {
     /// Notes an operation that counts as a success. It `is_silent` if it has no status or result.
-    pub fn note(&mut self, record: &Record<'_>, f: &str, place: Place, is_silent: bool) {
+    pub(crate) fn note(&mut self, record: &Record<'_>, f: &str, place: Place, is_silent: bool) {
         let usages = match self.0.get_mut(f) {
             Some(usages) => usages,
             None => self.0.entry(f.to_owned()).or_default(),
@@ -46,7 +46,7 @@ impl Successes {
     }
 
     /// Returns the first success that is in doubt, with the message.
-    pub fn doubt(&self) -> Option<(Place, String)> {
+    pub(crate) fn doubt(&self) -> Option<(Place, String)> {
         let usages = self
             .0
             .iter()

@@ -38,7 +38,7 @@ struct Suspect {
 
 impl Suspects {
     /// Notes the next operation.
-    pub fn note(&mut self, call: &Record<'_>, end: Option<&Record<'_>>) {
+    pub(crate) fn note(&mut self, call: &Record<'_>, end: Option<&Record<'_>>) {
         let has_keys = call
             .first(Role::Value)
             .is_some_and(|field| has_steps(field.value));
@@ -58,7 +58,7 @@ impl Suspects {
     }
 
     /// Looks for a clock in the next operation of a history that seems to have none.
-    pub fn note_untimed(&mut self, call: &Record<'_>, end: Option<&Record<'_>>) {
+    pub(crate) fn note_untimed(&mut self, call: &Record<'_>, end: Option<&Record<'_>>) {
         let time_in = |field: Field<'_>| Clock::default().parse(field.value);
         for field in call.unread() {
             let (path, time) = (field.to_string(), time_in(field));
@@ -96,7 +96,7 @@ impl Suspects {
     }
 
     /// Returns the fields that behave as one with this role would.
-    pub fn like(&self, role: Role) -> BTreeSet<String> {
+    pub(crate) fn like(&self, role: Role) -> BTreeSet<String> {
         let alike = self.0.iter().filter(|(_, suspect)| match role {
             Role::Key => suspect.varies && !suspect.changes,
             Role::Time => suspect.steps_back && suspect.advances,

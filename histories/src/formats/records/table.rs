@@ -48,7 +48,7 @@ pub(super) struct Row<'a> {
 }
 
 impl<'a> Row<'a> {
-    pub fn new(record: &'a Value, line: u32) -> Self {
+    pub(crate) fn new(record: &'a Value, line: u32) -> Self {
         Row {
             record,
             line,
@@ -98,7 +98,7 @@ pub(super) struct Table<'m> {
 
 impl<'m> Table<'m> {
     /// Reads the files as one history. Unless the mapping is whole, their texts are then freed.
-    pub fn read(
+    pub(crate) fn read(
         texts: &mut [Text<'_>],
         mapping: &'m Mapping,
     ) -> Result<(History, Origin), ReadError> {

@@ -76,7 +76,7 @@ struct Client {
 
 impl Timeline {
     /// Returns a successful operation of this client, for the caller to fill in.
-    pub fn entry(&mut self, client: Option<Packed>, file: u32, line: u32) -> Result<Entry> {
+    pub(crate) fn entry(&mut self, client: Option<Packed>, file: u32, line: u32) -> Result<Entry> {
         if self.entries.len() >= EVENTS_MAX / 2 {
             return Err(Error::usage(format!(
                 "a history has at most {} operations",
@@ -112,7 +112,7 @@ impl Timeline {
     }
 
     /// Sets the annotation of the entry that is pushed next.
-    pub fn annotate_next(&mut self, annotation: Annotation) {
+    pub(crate) fn annotate_next(&mut self, annotation: Annotation) {
         if annotation != Annotation::default() {
             self.annotations
                 .insert(self.entries.len() as u32, annotation);
@@ -135,7 +135,7 @@ impl Timeline {
 
     /// Makes the history. A time counts `unit_ns` nanoseconds for each of its units.
     /// `coarse_clock` names a clock of whole seconds by which logs were merged.
-    pub fn finish(
+    pub(crate) fn finish(
         mut self,
         files: usize,
         unit_ns: u64,

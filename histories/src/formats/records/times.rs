@@ -151,7 +151,7 @@ pub(super) fn of_parts(value: &Value) -> Option<Time> {
 
 impl Clock {
     /// Reads the time in a field. `line` is given for a table.
-    pub fn read(&mut self, field: Field<'_>, line: Option<u32>) -> Result<Time> {
+    pub(crate) fn read(&mut self, field: Field<'_>, line: Option<u32>) -> Result<Time> {
         let (time, kind) = match (field.value, line) {
             (Value::Int(number), None) => (Time::from(*number) * UNIT, Kind::Number),
             (value, _) => {
@@ -174,7 +174,7 @@ impl Clock {
 
     /// Reads a time outside a table, if it is like the earlier ones.
     #[inline]
-    pub fn read_again(&mut self, text: &str) -> Option<Time> {
+    pub(crate) fn read_again(&mut self, text: &str) -> Option<Time> {
         match self.kind? {
             Kind::Number => match text.parse::<u64>() {
                 Ok(whole) => Some(Time::from(whole) * UNIT),
@@ -188,7 +188,7 @@ impl Clock {
     }
 
     /// Reads a value that may or may not be a time.
-    pub fn parse(&mut self, value: &Value) -> Option<Time> {
+    pub(crate) fn parse(&mut self, value: &Value) -> Option<Time> {
         let text = word_of(value);
         self.number(&text, None)
             .or_else(|| Some(Moment::parse(&text)?.ns * NANOSECOND))
@@ -210,7 +210,7 @@ impl Clock {
     }
 
     /// Returns what the times say of their date and zone, unless they are numbers.
-    pub fn form(&self) -> Option<Form> {
+    pub(crate) fn form(&self) -> Option<Form> {
         match self.kind? {
             Kind::Moment(form) => Some(form),
             _ => None,
@@ -219,7 +219,7 @@ impl Clock {
 
     /// Fails if the times so far leave out a zone or a date that may not be the same for all.
     /// `is_named` says that the user has chosen them.
-    pub fn require_one_setting(&mut self, row: &Record<'_>, is_named: bool) -> Result<()> {
+    pub(crate) fn require_one_setting(&mut self, row: &Record<'_>, is_named: bool) -> Result<()> {
         let Some(form) = self.form().filter(|it| !it.has_zone || !it.has_date) else {
             return Ok(());
         };
@@ -280,7 +280,7 @@ impl Clock {
     }
 
     /// Ends a file. Fails, with a line, if its order of times depends on what `1,234` means.
-    pub fn end_file(&mut self) -> Result<(), (u32, String)> {
+    pub(crate) fn end_file(&mut self) -> Result<(), (u32, String)> {
         let marks = std::mem::take(&mut self.marks);
         match marks.doubtful {
             Some((text, line)) if marks.has_whole_numbers && !marks.has_decimals => Err((
@@ -295,7 +295,7 @@ impl Clock {
     }
 
     /// Returns why equal times cannot be trusted, if a spreadsheet seems to have rounded them.
-    pub fn rounding(&self, are_all_equal: bool) -> Option<String> {
+    pub(crate) fn rounding(&self, are_all_equal: bool) -> Option<String> {
         if self.has_local_dates && !self.has_fractions {
             return Some(format!(
                 "every time is a local date without decimals, as a spreadsheet saves it, so the \

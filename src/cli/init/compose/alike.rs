@@ -8,7 +8,7 @@ use toml::Value;
 use super::service::{Service, plain_name};
 
 /// Returns the groups. Services stay apart if they differ in more than their names and numbers.
-pub fn join(services: Vec<Service>, remarks: &mut BTreeSet<String>) -> Vec<Service> {
+pub(crate) fn join(services: Vec<Service>, remarks: &mut BTreeSet<String>) -> Vec<Service> {
     let mut families: BTreeMap<String, Vec<Service>> = BTreeMap::new();
     let hosts = Vec::from_iter(services.iter().flat_map(|service| service.hosts.clone()));
     for service in services {

@@ -114,7 +114,7 @@ fn recognise(group: &Service) -> Option<usize> {
 
 /// Returns the name of the clients' group, and the client's table if its server is known. Puts each
 /// group's port for clients first, and adds what is known of its roles.
-pub fn choose(
+pub(crate) fn choose(
     groups: &mut [Service],
     port: Option<u16>,
     remarks: &mut BTreeSet<String>,

@@ -28,7 +28,7 @@ const IGNORED_SETTINGS: [&str; 3] = [
 const PROJECT_NAME: &str = "COMPOSE_PROJECT_NAME";
 
 /// A Compose project.
-pub struct Compose {
+pub(crate) struct Compose {
     /// The folder that its paths start from.
     pub folder: PathBuf,
     /// The project's name, which those of built images and of containers begin with.
@@ -41,7 +41,7 @@ pub struct Compose {
 }
 
 impl Compose {
-    pub fn read(file: &Path) -> Result<Self> {
+    pub(crate) fn read(file: &Path) -> Result<Self> {
         let environment = std::env::vars_os()
             .filter_map(|(name, value)| name.into_string().ok().zip(value.into_string().ok()));
         Compose::read_in(file, environment.collect())
@@ -94,7 +94,7 @@ impl Compose {
     }
 
     /// Whether `docker compose up` starts a service with these `profiles`.
-    pub fn is_active(&self, profiles: &Json) -> bool {
+    pub(crate) fn is_active(&self, profiles: &Json) -> bool {
         let profiles = entries(profiles);
         let chosen = self.setting("COMPOSE_PROFILES").unwrap_or_default();
         let mut chosen = chosen.split(',').map(str::trim);
@@ -209,7 +209,7 @@ fn failed(file: &Path) -> String {
 }
 
 /// Returns the items of a field that may be one item or a list.
-pub fn entries(field: &Json) -> &[Json] {
+pub(crate) fn entries(field: &Json) -> &[Json] {
     match field {
         Json::Null => &[],
         Json::Array(items) => items,
@@ -218,6 +218,6 @@ pub fn entries(field: &Json) -> &[Json] {
 }
 
 /// Returns the fields of a table, which may be missing.
-pub fn fields(table: &Json) -> impl Iterator<Item = (&String, &Json)> {
+pub(crate) fn fields(table: &Json) -> impl Iterator<Item = (&String, &Json)> {
     table.as_object().into_iter().flatten()
 }

@@ -12,14 +12,14 @@ const EXTENDS_MAX: usize = 16;
 
 /// A document whose scalars are all texts, with its merge keys and variables resolved.
 #[derive(Default)]
-pub struct Layer {
+pub(crate) struct Layer {
     top: Json,
     /// The paths with `!reset` or `!override`, at which nothing is inherited.
     replaced: Vec<Vec<String>>,
 }
 
 impl Layer {
-    pub fn new(yaml: &Yaml, scope: &mut Scope) -> Result<Self> {
+    pub(crate) fn new(yaml: &Yaml, scope: &mut Scope) -> Result<Self> {
         let mut layer = Layer::default();
         layer.top = layer.plain(yaml, &[], scope)?;
         if let Some(services) = layer.top["services"].as_object() {
@@ -30,7 +30,7 @@ impl Layer {
         Ok(layer)
     }
 
-    pub fn lay_over(self, base: &mut Json) {
+    pub(crate) fn lay_over(self, base: &mut Json) {
         self.forget_replaced(base, &[]);
         merge(base, self.top, "");
     }

@@ -24,11 +24,11 @@ struct Secret {
 }
 
 #[derive(Default)]
-pub struct Secrets(RefCell<Vec<Secret>>);
+pub(crate) struct Secrets(RefCell<Vec<Secret>>);
 
 impl Secrets {
     /// Replaces the value of a variable, if it has a credential or is among the `used` ones. It may come from `file`.
-    pub fn take(&self, variable: &str, value: &mut String, file: &Path, used: &[&str]) {
+    pub(crate) fn take(&self, variable: &str, value: &mut String, file: &Path, used: &[&str]) {
         let is_used = is_distinctive(value) && used.contains(&value.as_str());
         let is_taken = value.contains(|it| STAND_INS.contains(&it));
         if is_taken || is_common(value) || spot(variable, value).is_empty() && !is_used {
@@ -50,7 +50,7 @@ impl Secrets {
     }
 
     /// Puts placeholders into a definition for the folder `dir`, and returns the tables of their options.
-    pub fn declare(&self, text: &mut String, dir: &Path) -> String {
+    pub(crate) fn declare(&self, text: &mut String, dir: &Path) -> String {
         let (mut tables, dir) = (String::new(), std::path::absolute(dir).unwrap_or_default());
         for (stand_in, secret) in STAND_INS.zip(&*self.0.borrow()) {
             if !text.contains(stand_in) {
@@ -75,7 +75,7 @@ impl Secrets {
 }
 
 /// Returns the credentials in a part of a project, whatever variables they come from.
-pub fn used_in<'a>(name: &str, part: &'a Json) -> Vec<&'a str> {
+pub(crate) fn used_in<'a>(name: &str, part: &'a Json) -> Vec<&'a str> {
     match part {
         Json::String(text) => {
             Vec::from_iter(spot(name, text).into_iter().map(|it| &text[it.place]))

@@ -26,7 +26,7 @@ const NAME_CHARS_MAX: usize = 29;
 
 /// A service, or several that are alike, as a group.
 #[derive(Debug, Clone, Default)]
-pub struct Service {
+pub(crate) struct Service {
     /// The group's name.
     pub name: String,
     /// The services that it stands for.
@@ -46,7 +46,7 @@ pub struct Service {
 
 impl Service {
     /// Returns how often its fields have this number.
-    pub fn mentions(&self, number: u16) -> usize {
+    pub(crate) fn mentions(&self, number: u16) -> usize {
         let values = (self.fields.iter()).flat_map(|(_, value)| {
             value
                 .as_array()
@@ -62,7 +62,7 @@ impl Service {
 
 /// An entry of `depends_on`.
 #[derive(Debug, Clone)]
-pub struct Need {
+pub(crate) struct Need {
     pub service: String,
     pub is_healthy: bool,
 }
@@ -79,7 +79,11 @@ struct Reader<'a> {
 }
 
 /// Returns the services that can be nodes.
-pub fn all(compose: &Compose, dir: &Path, remarks: &mut BTreeSet<String>) -> Result<Vec<Service>> {
+pub(crate) fn all(
+    compose: &Compose,
+    dir: &Path,
+    remarks: &mut BTreeSet<String>,
+) -> Result<Vec<Service>> {
     let declared = || fields(&compose.top["services"]);
     let started = declared()
         .filter(|(_, service)| compose.is_active(&service["profiles"]) && replicas(service) > 0);
@@ -383,7 +387,7 @@ fn replicas(service: &Json) -> u32 {
 }
 
 /// Returns a name that a group or a node may have.
-pub fn plain_name(name: &str) -> String {
+pub(crate) fn plain_name(name: &str) -> String {
     let plain = name.replace(|it: char| !it.is_ascii_alphanumeric() && it != '_', "-");
     // Services often differ only at their end.
     match &plain[plain.len().saturating_sub(NAME_CHARS_MAX)..] {

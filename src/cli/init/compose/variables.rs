@@ -11,10 +11,10 @@ use regex::{Captures, Regex};
 /// How deep variables may nest.
 const DEPTH_MAX: usize = 16;
 
-pub type Variables = BTreeMap<String, String>;
+pub(crate) type Variables = BTreeMap<String, String>;
 
 /// What variables stand for in one place.
-pub struct Scope<'a> {
+pub(crate) struct Scope<'a> {
     /// The first that has a variable gives its value.
     pub sources: &'a [&'a Variables],
     pub remarks: &'a mut BTreeSet<String>,
@@ -27,7 +27,7 @@ impl Scope<'_> {
     }
 
     /// Replaces `$NAME`, `${NAME}` and forms such as `${NAME:-default}`. `$$` is a dollar sign.
-    pub fn interpolate(&mut self, text: &str) -> Result<String> {
+    pub(crate) fn interpolate(&mut self, text: &str) -> Result<String> {
         self.fill(text, 0)
     }
 
@@ -80,7 +80,7 @@ impl Scope<'_> {
     }
 
     /// Adds a file's variables to `found`. Its values see this scope first, and then those.
-    pub fn read(&mut self, text: &str, found: &mut Variables) -> Result<()> {
+    pub(crate) fn read(&mut self, text: &str, found: &mut Variables) -> Result<()> {
         static STATEMENT: LazyLock<Regex> = LazyLock::new(|| {
             let pattern = r#"(?xm) \A (?: \#.* | (?:export[\ \t]+)? (?<name>[\w.\[\]-]+) [\ \t]*
                 (?: $ | [=:] [\ \t]* (?: '(?<single>(?s:\\.|[^\\'])*)'
@@ -117,7 +117,7 @@ impl Scope<'_> {
     }
 
     /// Adds the variables of a file with `format: raw`, in which quotes and dollar signs are text.
-    pub fn read_raw(&self, text: &str, found: &mut Variables) {
+    pub(crate) fn read_raw(&self, text: &str, found: &mut Variables) {
         let lines = text.lines().map(str::trim_start);
         for line in lines.filter(|line| !line.starts_with('#')) {
             found.extend(match line.split_once('=') {

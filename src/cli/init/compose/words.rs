@@ -2,14 +2,14 @@
 //! substitution as text, and drops everything from the first operator on.
 
 /// A command that was given as one text.
-pub struct Split<'a> {
+pub(crate) struct Split<'a> {
     pub words: Vec<String>,
     /// The first operator, such as `&&`, and what follows it.
     pub dropped: Option<&'a str>,
 }
 
 /// Returns `None` if a quote or an escape is left open.
-pub fn split(line: &str) -> Option<Split<'_>> {
+pub(crate) fn split(line: &str) -> Option<Split<'_>> {
     let (mut words, mut dropped) = (Vec::new(), None);
     let mut word: Option<String> = None;
     let (mut quote, mut substitution_end) = (None, None);

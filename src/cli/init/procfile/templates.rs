@@ -12,7 +12,7 @@ pub(super) struct Templates<'a> {
 }
 
 impl<'a> Templates<'a> {
-    pub fn new(ports: &'a Ports) -> Self {
+    pub(crate) fn new(ports: &'a Ports) -> Self {
         Templates {
             ports,
             lists: Vec::new(),
@@ -20,7 +20,7 @@ impl<'a> Templates<'a> {
     }
 
     /// Takes one word of each node. Returns `None` if they follow no pattern.
-    pub fn of(&mut self, words: &[&str]) -> Option<String> {
+    pub(crate) fn of(&mut self, words: &[&str]) -> Option<String> {
         let flag = split_value(words[0]).0;
         let values: Option<Vec<&str>> = words.iter().map(|word| word.strip_prefix(flag)).collect();
         let Some(list) = values.and_then(|values| {

@@ -33,7 +33,7 @@ struct Exits {
 }
 
 impl Restarts {
-    pub fn among(incidents: &[Incident<'_>], faults: &[FaultSpan]) -> Self {
+    pub(crate) fn among(incidents: &[Incident<'_>], faults: &[FaultSpan]) -> Self {
         let mut restarts = Restarts::default();
         for incident in incidents {
             restarts.add(incident, faults);
@@ -88,12 +88,12 @@ impl Restarts {
     }
 
     /// Returns the time of the exit that completed the first loop far from any fault.
-    pub fn violation_ns(&self) -> Option<u64> {
+    pub(crate) fn violation_ns(&self) -> Option<u64> {
         self.loops[0].as_ref().map(|(_, at_ns)| *at_ns)
     }
 
     /// Returns the verdict on the worst crash loop, if there was one.
-    pub fn worst_loop(&self) -> Option<Check> {
+    pub(crate) fn worst_loop(&self) -> Option<Check> {
         let check = match &self.loops {
             [Some((reason, _)), _] => Check::invalid(NAME, reason).with_concern(Concern::Crash),
             [_, Some((reason, _))] => Check::unknown(NAME, format!("around a fault, {reason}")),
@@ -105,7 +105,7 @@ impl Restarts {
     }
 
     /// Returns each node's count of restarts, and then its first exits.
-    pub fn details(&self) -> impl Iterator<Item = String> {
+    pub(crate) fn details(&self) -> impl Iterator<Item = String> {
         let counts = self.nodes.iter().map(|(node, exits)| {
             let mut line = format!("{node} was restarted after {}", amount(exits.count, "exit"));
             for (count, when) in [

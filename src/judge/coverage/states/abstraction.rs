@@ -80,7 +80,7 @@ enum Change<'a> {
 
 impl Facts {
     /// Returns a checksum of each abstract state that the cluster was seen in.
-    pub fn cluster_states(&self) -> BTreeSet<u32> {
+    pub(crate) fn cluster_states(&self) -> BTreeSet<u32> {
         let mut cluster = Cluster {
             nodes: self
                 .nodes

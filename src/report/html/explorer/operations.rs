@@ -44,7 +44,12 @@ pub(super) struct Columns {
 }
 
 impl Columns {
-    pub fn new(facts: &Facts, focus_ns: u64, key: Option<&Value>, marked: &HashSet<u64>) -> Self {
+    pub(crate) fn new(
+        facts: &Facts,
+        focus_ns: u64,
+        key: Option<&Value>,
+        marked: &HashSet<u64>,
+    ) -> Self {
         let all = &facts.operations;
         let focus = all.partition_point(|it| it.invoked.time_ns < focus_ns);
         let end = (focus + OPERATIONS_MAX / 4)

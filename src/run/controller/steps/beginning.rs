@@ -29,7 +29,7 @@ pub(super) struct Beginning<'a> {
 
 impl Beginning<'_> {
     /// Waits until every client is ready and starts the clock.
-    pub fn await_clients(
+    pub(crate) fn await_clients(
         &self,
         ready: &mpsc::Receiver<Vec<&'static str>>,
         clients: &ClientsThread<'_>,
@@ -58,7 +58,7 @@ impl Beginning<'_> {
     ///
     /// # Errors
     /// Fails if the workload requires one of them.
-    pub fn leave_out(&self, lacking: &[&str]) -> Result<()> {
+    pub(crate) fn leave_out(&self, lacking: &[&str]) -> Result<()> {
         let workload = self.run.clients.load.workload;
         let optional = workload.optional();
         if let Some(needed) = lacking.iter().find(|f| !optional.contains(f)) {
@@ -81,7 +81,7 @@ impl Beginning<'_> {
     ///
     /// # Errors
     /// Fails if all updates fail, or a node does not replicate.
-    pub fn await_service(&self, replicas: Vec<(&Probes<'_>, Vec<State>)>) -> Result<()> {
+    pub(crate) fn await_service(&self, replicas: Vec<(&Probes<'_>, Vec<State>)>) -> Result<()> {
         if !self.run.must_serve() {
             return Ok(());
         }
@@ -97,7 +97,7 @@ impl Beginning<'_> {
     }
 
     /// Waits until faults can aim at an inferred leader.
-    pub fn await_inference(&self) {
+    pub(crate) fn await_inference(&self) {
         let inferring = self.run.cluster.main().filter(|group| {
             group.system.infers_leader() && !self.run.plan.schedule.faults.is_empty()
         });
@@ -176,7 +176,7 @@ impl Beginning<'_> {
 
     /// Returns when the schedule's time begins: when the clients did, or so much later that the
     /// wait for service has cut no fault short.
-    pub fn schedule_zero(&self) -> Instant {
+    pub(crate) fn schedule_zero(&self) -> Instant {
         let faults = (self.run.plan.schedule.faults.iter()).filter(|fault| !fault.first_start);
         let first = Duration::from_millis(faults.map(|it| it.at_ms).min().unwrap_or(0));
         self.run.clock.beginning() + self.run.clock.elapsed().saturating_sub(first)

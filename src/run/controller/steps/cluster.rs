@@ -33,11 +33,11 @@ pub(super) struct Cluster<'a> {
 }
 
 impl Cluster<'_> {
-    pub fn start_took_ms(&self) -> u64 {
+    pub(crate) fn start_took_ms(&self) -> u64 {
         self.start_took_ms.load(Ordering::Relaxed)
     }
 
-    pub fn start_exited_nodes(&self, except: &[&str]) -> Result<()> {
+    pub(crate) fn start_exited_nodes(&self, except: &[&str]) -> Result<()> {
         let target = self.backend.target();
         let nodes = target.nodes();
         let mut nodes = nodes
@@ -52,14 +52,14 @@ impl Cluster<'_> {
 
     /// Returns whether a node has refused its damaged files, as it may, or cannot start. No wait
     /// brings it back.
-    pub fn has_given_up(&self, node: &str) -> bool {
+    pub(crate) fn has_given_up(&self, node: &str) -> bool {
         let cannot_start = self.starts.given_up().contains(&node.into());
         (cannot_start || self.excuses.is_damaged(node)) && self.backend.stays_down(node)
     }
 
     /// Returns whether more than its port shows that a ready node is at work: its probe, its role, or
     /// the digest that it is asked for next.
-    pub fn is_probed(&self, node: &str) -> bool {
+    pub(crate) fn is_probed(&self, node: &str) -> bool {
         let has_it = |group: &&Group<'_>| group.system.names().iter().any(|name| **name == *node);
         self.groups.iter().find(has_it).is_some_and(|group| {
             let definition = &group.system.definition;
@@ -73,17 +73,17 @@ impl Cluster<'_> {
     }
 
     /// Returns whether each group that must have a leader has one, or `None` if none must.
-    pub fn has_leader(&self) -> Option<bool> {
+    pub(crate) fn has_leader(&self) -> Option<bool> {
         let led = (self.groups.iter()).filter(|it| it.roles().is_some_and(|it| !it.may_lack));
         led.map(|it| it.leaders.leading() > 0).min()
     }
 
-    pub fn main(&self) -> Option<&Group<'_>> {
+    pub(crate) fn main(&self) -> Option<&Group<'_>> {
         self.groups.iter().find(|it| it.system.is_main)
     }
 
     /// Returns each node as its group and its index there.
-    pub fn places(&self) -> impl Iterator<Item = (&System, usize)> {
+    pub(crate) fn places(&self) -> impl Iterator<Item = (&System, usize)> {
         let systems = self.groups.iter().map(|it| it.system);
         systems.flat_map(|system| (0..system.nodes_count()).map(move |at| (system, at)))
     }
@@ -99,7 +99,7 @@ pub(super) struct Group<'a> {
 }
 
 impl<'a> Group<'a> {
-    pub fn new(system: &'a System) -> Result<Self> {
+    pub(crate) fn new(system: &'a System) -> Result<Self> {
         let monitor = |raft_group: Option<&str>| -> Result<Arc<LeaderMonitor>> {
             let (name, probes) = (
                 raft_group.map(String::from),
@@ -125,7 +125,7 @@ impl<'a> Group<'a> {
     }
 
     /// Returns the monitors that poll or infer a leader. Only one leader can be inferred.
-    pub fn monitors(&self) -> impl Iterator<Item = (&Self, &LeaderMonitor)> {
+    pub(crate) fn monitors(&self) -> impl Iterator<Item = (&Self, &LeaderMonitor)> {
         let watched = match self.roles() {
             Some(_) => &self.raft_groups[..],
             None if self.is_watched() => std::slice::from_ref(&self.leaders),
@@ -136,7 +136,7 @@ impl<'a> Group<'a> {
 
     /// Returns the Raft groups that must have a leader, if it has several. An update says nothing
     /// about those that it does not go through.
-    pub fn must_be_led(&self) -> impl Iterator<Item = &LeaderMonitor> {
+    pub(crate) fn must_be_led(&self) -> impl Iterator<Item = &LeaderMonitor> {
         let is_promised = self.raft_groups.len() > 1
             && self.system.definition.has_elections()
             && self.roles().is_some_and(|roles| !roles.may_lack);
@@ -145,12 +145,12 @@ impl<'a> Group<'a> {
     }
 
     /// Returns whether its leader is polled or inferred.
-    pub fn is_watched(&self) -> bool {
+    pub(crate) fn is_watched(&self) -> bool {
         self.roles().is_some() || self.system.infers_leader()
     }
 
     /// Runs one of its monitors on the calling thread until the run is over.
-    pub fn watch(
+    pub(crate) fn watch(
         &self,
         leaders: &LeaderMonitor,
         plan: &Plan,
@@ -169,7 +169,7 @@ impl<'a> Group<'a> {
         leaders.watch(signal, election_ms, Pace::of(plan), on_change)
     }
 
-    pub fn roles(&self) -> Option<&systems::definition::Roles> {
+    pub(crate) fn roles(&self) -> Option<&systems::definition::Roles> {
         self.system.definition.roles.as_ref()
     }
 }

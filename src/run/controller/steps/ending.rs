@@ -45,7 +45,7 @@ pub(super) struct Ending<'a> {
 impl Ending<'_> {
     /// Waits until an update invoked after healing succeeds, and records the delay. Returns whether
     /// one succeeded within the limit, or `None` if the run is broken.
-    pub fn await_recovery(&self, recoveries: &mpsc::Receiver<()>) -> Option<bool> {
+    pub(crate) fn await_recovery(&self, recoveries: &mpsc::Receiver<()>) -> Option<bool> {
         // A checkpoint may have seen the recovery, and have ended the run with idle clients.
         let is_only_ready =
             self.run.plan.has_only_tests() && self.run.cluster.has_leader().is_none();
@@ -107,7 +107,7 @@ impl Ending<'_> {
 
     /// Quiesces the clients, compares the nodes' digests and reads every key once more. While time
     /// remains, reads the keys through every node, starting with those most likely to differ.
-    pub fn run_final_reads(
+    pub(crate) fn run_final_reads(
         &self,
         thread: &ClientsThread<'_>,
         probes: &[Probes<'_>],
@@ -202,7 +202,7 @@ impl Ending<'_> {
 
     /// Compares the nodes of each group, and records the result. The clients' group comes last,
     /// since the final reads follow its note, and its digests are returned.
-    pub fn compare_replicas(
+    pub(crate) fn compare_replicas(
         &self,
         probes: &[Probes<'_>],
         keys: u64,

@@ -36,7 +36,7 @@ pub(super) struct Active {
 
 impl Faults<'_> {
     /// Starts the nodes that have exited, except those whose replacement is not finished.
-    pub fn start_exited_nodes(&self, injector: &Injector) -> Result<()> {
+    pub(crate) fn start_exited_nodes(&self, injector: &Injector) -> Result<()> {
         let replaced = injector.replacements().map(|(_, node)| &**node);
         self.run
             .cluster
@@ -45,7 +45,7 @@ impl Faults<'_> {
 
     /// Heals every fault and restarts the nodes that exited. A replacement may stay unfinished, since
     /// it needs a cluster that serves, and whether it does is judged next.
-    pub fn heal(&self, injector: &mut Injector) -> Result<()> {
+    pub(crate) fn heal(&self, injector: &mut Injector) -> Result<()> {
         self.run.notifier.phase("healing");
         let is_healed = nemesis::heal(injector, self.run.cluster.backend.target(), &|it| {
             self.record(&it)
@@ -60,7 +60,7 @@ impl Faults<'_> {
         self.run.cluster.backend.await_restarts()
     }
 
-    pub fn record(&self, fault: &Fault) {
+    pub(crate) fn record(&self, fault: &Fault) {
         if fault.kind.parse().is_ok_and(Kind::may_excuse_exits) {
             self.run.cluster.logs.flush_assertions();
         }
@@ -149,7 +149,7 @@ impl Faults<'_> {
     }
 
     /// Returns how long a node may yet wait before it tries a peer again that a fault kept away.
-    pub fn back_off_ms(&self) -> u64 {
+    pub(crate) fn back_off_ms(&self) -> u64 {
         let estimate = (self.reconnected.lock()).saturating_duration_since(Instant::now());
         // TCP's wait also grows across several short faults, and the kernel can tell by how much.
         let timer = (self.run.plan.deterministic.is_none())
@@ -160,7 +160,7 @@ impl Faults<'_> {
     /// Starts the nodes that died of a fault after its healing, which would have started them, and
     /// those whose start has failed. Does nothing during a fault, since that may hold a node down.
     /// Returns whether it started any.
-    pub fn start_dead_nodes(&self) -> bool {
+    pub(crate) fn start_dead_nodes(&self) -> bool {
         // No fault begins while this lock is held.
         let active = self.active.lock();
         let is_calm = active.is_empty() || self.run.signal.phase() > Phase::Heal;
@@ -194,7 +194,7 @@ impl Faults<'_> {
         !dead.is_empty()
     }
 
-    pub fn injector(&self) -> Result<Injector> {
+    pub(crate) fn injector(&self) -> Result<Injector> {
         let ledger = File::create(self.run.folder.ledger_path());
         let ledger = ledger.or_failed("failed to create the ledger of undos")?;
         Ok(Injector::new(Ledger::new(ledger)).among(self.run.plan.system.fault_groups()))

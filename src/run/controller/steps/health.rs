@@ -49,7 +49,7 @@ pub(super) struct Led {
 
 impl Health<'_> {
     /// Waits until one more update has succeeded, and returns how long that took.
-    pub fn await_update(&self, limit_ms: u64, watch: &Watch) -> Option<u64> {
+    fn await_update(&self, limit_ms: u64, watch: &Watch) -> Option<u64> {
         let (begun, before) = (Instant::now(), self.updates());
         let is_over = || self.run.is_over();
         let wait = Wait::up_to(limit_ms).granted_by(watch).unless(&is_over);
@@ -59,7 +59,7 @@ impl Health<'_> {
 
     /// Finishes the changes of members that had to wait until the cluster serves. Returns a note if
     /// some never end. Gives up if `is_over`.
-    pub fn await_outsiders(
+    pub(crate) fn await_outsiders(
         &self,
         injector: &mut Injector,
         is_over: &dyn Fn() -> bool,
@@ -92,7 +92,7 @@ impl Health<'_> {
     }
 
     /// Waits until a poll has found a leader in each of several Raft groups. Returns those without.
-    pub fn await_leaders(
+    pub(crate) fn await_leaders(
         &self,
         limit_ms: u64,
         watch: &Watch,
@@ -114,7 +114,7 @@ impl Health<'_> {
     }
 
     /// Returns the nodes' state digests once they agree or have stopped changing.
-    pub fn settle(
+    pub(crate) fn settle(
         &self,
         probes: &Probes<'_>,
         watch: &Watch,
@@ -130,7 +130,7 @@ impl Health<'_> {
     }
 
     /// Returns how many updates have succeeded, or else a count that grows while there is a leader.
-    pub fn updates(&self) -> u64 {
+    pub(crate) fn updates(&self) -> u64 {
         if !self.run.plan.has_only_tests() {
             return self.run.clients.tally.ok_writes.load(Ordering::Relaxed);
         }
@@ -143,13 +143,13 @@ impl Health<'_> {
     }
 
     /// Asks for the nodes' stacks at the end of the run, if a wait for them was in vain.
-    pub fn suspect(&self, is_stuck: bool) {
+    pub(crate) fn suspect(&self, is_stuck: bool) {
         self.has_stuck_node.fetch_or(is_stuck, Ordering::Relaxed);
     }
 
     /// Returns how long to wait under a limit. The long wait of an assumed one is for a run that can
     /// still be valid.
-    pub fn patience_ms(&self, limit: Limit) -> u64 {
+    pub(crate) fn patience_ms(&self, limit: Limit) -> u64 {
         let is_in_vain = || {
             let has_served = self.run.clients.tally.has_served() || self.run.plan.has_only_tests();
             self.has_stuck_node.load(Ordering::Relaxed)

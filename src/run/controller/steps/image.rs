@@ -46,7 +46,7 @@ pub(super) struct Images<'a> {
 
 impl Images<'_> {
     /// Starts only the node whose image is tried, and gives it time to read its data.
-    pub fn boot_briefly(&self) -> Result<()> {
+    pub(crate) fn boot_briefly(&self) -> Result<()> {
         let own = Name::from(&*self.boot.image.node);
         self.run.cluster.backend.restore(&own, self.boot)?;
         self.run.cluster.logs.end_startup();
@@ -56,7 +56,7 @@ impl Images<'_> {
 
     /// Puts the images on the disks, and starts the nodes that must serve without the others. Returns the
     /// fault that keeps those down.
-    pub fn boot(&self) -> Result<Option<Fault>> {
+    pub(crate) fn boot(&self) -> Result<Option<Fault>> {
         let image = &self.boot.image;
         let (own, peers) = ([Name::from(&*image.node)], names(&image.peers));
         let mut absent = self.run.plan.system.nodes.clone();
@@ -104,7 +104,7 @@ impl Images<'_> {
 
     /// Waits until the first nodes have taken an update and were asked for the old keys. Only then do
     /// the others return, since they could repair a loss.
-    pub fn await_service(&self, away: Option<Fault>) -> Result<()> {
+    pub(crate) fn await_service(&self, away: Option<Fault>) -> Result<()> {
         let clients = &self.run.clients;
         let has_served = || clients.tally.ok_writes.load(Ordering::Relaxed) > 0;
         let is_over = || self.run.is_over() || !self.run.cluster.starts.given_up().is_empty();

@@ -35,7 +35,7 @@ pub(super) struct Injection<'a> {
 }
 
 impl Injection<'_> {
-    pub fn inject_faults(
+    pub(crate) fn inject_faults(
         &self,
         start: Instant,
         injector: &mut Injector,
@@ -66,7 +66,7 @@ impl Injection<'_> {
     }
 
     /// Runs the nemesis on a part of the schedule. Returns an event for each fault that never began.
-    pub fn follow(
+    fn follow(
         &self,
         schedule: &Schedule,
         start: Instant,

@@ -34,7 +34,7 @@ pub(super) struct Monitors<'a> {
 
 impl Monitors<'_> {
     /// Returns `None` if the faults are not paced. The times of a written schedule are its author's.
-    pub fn boots(&self) -> Option<Mutex<Boots>> {
+    pub(crate) fn boots(&self) -> Option<Mutex<Boots>> {
         let faults = &self.run.plan.faults;
         let is_drawn = !faults.explicit || faults.scenarios.is_some();
         (is_drawn
@@ -55,7 +55,7 @@ impl Monitors<'_> {
     }
 
     /// Keeps `boots` up to date on the calling thread, for as long as faults can begin.
-    pub fn watch_boots(&self, boots: &Mutex<Boots>) {
+    pub(crate) fn watch_boots(&self, boots: &Mutex<Boots>) {
         if let Err(error) = self.run.cluster.backend.control_entrance().enter() {
             tracing::warn!(%error, "cannot see whether restarted nodes are ready");
         }
@@ -101,7 +101,7 @@ impl Monitors<'_> {
     }
 
     /// Records the changes of leader and roles until the run is over.
-    pub fn watch_leaders(&self, group: &Group<'_>, leaders: &LeaderMonitor) {
+    pub(crate) fn watch_leaders(&self, group: &Group<'_>, leaders: &LeaderMonitor) {
         let watched = group.watch(
             leaders,
             self.run.plan,
@@ -122,7 +122,7 @@ impl Monitors<'_> {
         }
     }
 
-    pub fn watch_digests(&self, probes: &Probes<'_>) {
+    pub(crate) fn watch_digests(&self, probes: &Probes<'_>) {
         match probes.sample(&self.run.signal, self.run.clock, self.run.pace) {
             Ok(sampled) => self.run.note(sampled),
             Err(error) => self
@@ -131,7 +131,7 @@ impl Monitors<'_> {
         }
     }
 
-    pub fn watch_outages(&self) {
+    pub(crate) fn watch_outages(&self) {
         let folder = self.run.folder.path();
         let limit_ms = self
             .run
@@ -161,7 +161,7 @@ impl Monitors<'_> {
 
     /// Waits until the first phase's duration and scenarios are over, a stop is requested, the run
     /// is broken, or the history cannot be written. Returns whether a stop was requested.
-    pub fn await_end(&self, start: Instant, is_playing: &dyn Fn() -> bool) -> bool {
+    pub(crate) fn await_end(&self, start: Instant, is_playing: &dyn Fn() -> bool) -> bool {
         let end = start + Duration::from_millis(self.run.plan.duration_ms);
         let mut rate = Rate::since(start);
         let mut last_progress = Instant::now();

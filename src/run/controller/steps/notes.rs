@@ -33,7 +33,7 @@ use std::time::Instant;
 
 impl Run<'_> {
     /// Records whether large values have had any effect. A system may refuse them all.
-    pub fn note_large_values(&self) {
+    pub(crate) fn note_large_values(&self) {
         if let Some(padding) = &self.clients.load.padding {
             let (read, bytes_max) = padding.read_back();
             self.note(LargeValues { read, bytes_max });
@@ -41,7 +41,7 @@ impl Run<'_> {
     }
 
     /// Puts a skipped step into the verdict. A broken run has its own reason.
-    pub fn note_skip(&self, text: &str) {
+    pub(crate) fn note_skip(&self, text: &str) {
         tracing::warn!("{text}");
         if !self.is_broken() {
             self.note(Disturbance(text.to_owned()));
@@ -49,7 +49,7 @@ impl Run<'_> {
     }
 
     /// Records what a run on this one's images needs. Its disks count their time from `origin`.
-    pub fn note_recording(&self, origin: Instant) {
+    pub(crate) fn note_recording(&self, origin: Instant) {
         let zero = self.clock.beginning();
         let lead_ns = (zero - origin).as_nanos() as i64 - (origin - zero).as_nanos() as i64;
         self.note(Recording {
@@ -59,12 +59,12 @@ impl Run<'_> {
         });
     }
 
-    pub fn note(&self, note: impl Note) {
+    pub(crate) fn note(&self, note: impl Note) {
         note.record(self.recorder);
     }
 
     /// Records the notes that precede the first operation.
-    pub fn note_beginning(&self) -> Result<()> {
+    pub(crate) fn note_beginning(&self) -> Result<()> {
         self.note(Obligations(self.plan.obligations()));
         let off = OffCheck::of_plan(self.plan);
         if !off.is_empty() {
@@ -119,7 +119,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    pub fn note_first_leaders(&self) {
+    pub(crate) fn note_first_leaders(&self) {
         for (group, leaders) in self.cluster.groups.iter().flat_map(Group::monitors) {
             if let Some(leader) = leaders.leader() {
                 self.note_leader(group, leaders, Some(&leader));
@@ -128,7 +128,7 @@ impl Run<'_> {
     }
 
     /// Returns the limit for serving under faults, unless the run has none.
-    pub fn liveness(&self) -> Option<Liveness> {
+    pub(crate) fn liveness(&self) -> Option<Liveness> {
         let main = self.cluster.main().filter(|_| self.must_serve())?;
         let limit =
             (self.plan).liveness_limit(&main.system.definition, self.cluster.start_took_ms())?;
@@ -143,7 +143,7 @@ impl Run<'_> {
     }
 
     /// Records the capture's time origin, the backend's notes and any loss of the cluster.
-    pub fn note_end(&self) {
+    pub(crate) fn note_end(&self) {
         let stacks = self.folder.path().join(stacks::STOP_FILE);
         if stacks.exists() {
             let file = stacks.display();
@@ -171,7 +171,7 @@ impl Run<'_> {
     }
 
     /// In a deterministic run, records where the emulation fell short.
-    pub fn note_emulation(&self) -> Result<()> {
+    pub(crate) fn note_emulation(&self) -> Result<()> {
         if exact::is_inside() {
             let Shortfalls {
                 gaps, preempted, ..
@@ -181,12 +181,17 @@ impl Run<'_> {
         Ok(())
     }
 
-    pub fn note_leader(&self, group: &Group<'_>, leaders: &LeaderMonitor, leader: Option<&Leader>) {
+    pub(crate) fn note_leader(
+        &self,
+        group: &Group<'_>,
+        leaders: &LeaderMonitor,
+        leader: Option<&Leader>,
+    ) {
         self.note(leader_change(group.system.group(), leaders, leader));
     }
 
     /// Records the events of the logs from their beginning until the nodes have stopped.
-    pub fn note_events(&self, recorder: Arc<Recorder>) {
+    pub(crate) fn note_events(&self, recorder: Arc<Recorder>) {
         let monitor =
             |it: &Group<'_>| (it.system.group().map(String::from), it.raft_groups.clone());
         let (monitors, signal) = (
@@ -225,7 +230,7 @@ impl Run<'_> {
     }
 
     /// Records the role that a node reports, or why it does not answer.
-    pub fn note_role(
+    pub(crate) fn note_role(
         &self,
         group: &Group<'_>,
         leaders: &LeaderMonitor,

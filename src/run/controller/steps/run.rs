@@ -30,7 +30,7 @@ pub(super) struct Run<'a> {
 
 impl Run<'_> {
     /// Waits for something that takes the clients about one operation.
-    pub fn wait_briefly_until(&self, limit_ms: u64, is_done: impl Fn() -> bool) {
+    pub(crate) fn wait_briefly_until(&self, limit_ms: u64, is_done: impl Fn() -> bool) {
         let limit_ms = limit_ms.min(self.plan.workload.timeout_ms);
         Wait::up_to(limit_ms)
             .unless(&|| self.is_over())
@@ -38,33 +38,33 @@ impl Run<'_> {
     }
 
     /// Runs a wait with a deadline, and measures how far the machine stalls meanwhile.
-    pub fn watching<T>(&self, wait: impl FnOnce(&Watch) -> T) -> (T, Stall) {
+    pub(crate) fn watching<T>(&self, wait: impl FnOnce(&Watch) -> T) -> (T, Stall) {
         Stall::watching(Some(self.folder.path()), wait)
     }
 
-    pub fn settle_limit(&self, system: &System) -> Limit {
+    pub(crate) fn settle_limit(&self, system: &System) -> Limit {
         (self.plan).settle_limit(&system.definition, self.cluster.start_took_ms())
     }
 
-    pub fn recovery_limit(&self) -> Limit {
+    pub(crate) fn recovery_limit(&self) -> Limit {
         self.plan.recovery_limit(self.cluster.start_took_ms())
     }
 
-    pub fn readiness_limit(&self) -> Limit {
+    pub(crate) fn readiness_limit(&self) -> Limit {
         self.plan.readiness_limit(self.cluster.start_took_ms())
     }
 
     /// Returns whether a broken client or a lost cluster keeps the run from continuing.
-    pub fn is_broken(&self) -> bool {
+    pub(crate) fn is_broken(&self) -> bool {
         self.clients.load.complaints.first().is_some() || self.cluster.backend.lost().is_some()
     }
 
     /// Returns whether clients must get answers. Only a system with a definition promises that.
-    pub fn must_serve(&self) -> bool {
+    pub(crate) fn must_serve(&self) -> bool {
         !self.cluster.groups.is_empty() && !self.plan.has_only_tests()
     }
 
-    pub fn is_asked_to_stop(&self) -> bool {
+    pub(crate) fn is_asked_to_stop(&self) -> bool {
         let file = self.folder.path().join(STOP_FILE);
         match exact::is_inside() {
             true => exact::Request::IsAskedToStop(file).ask().unwrap_or(true),
@@ -73,12 +73,12 @@ impl Run<'_> {
     }
 
     /// Returns whether the run should end without further faults.
-    pub fn is_over(&self) -> bool {
+    pub(crate) fn is_over(&self) -> bool {
         self.signal.phase() > Phase::Main || self.is_broken() || self.is_asked_to_stop()
     }
 
     /// The election timeout, in a run of scenarios.
-    pub fn election_ms(&self) -> Option<u64> {
+    pub(crate) fn election_ms(&self) -> Option<u64> {
         Some(self.plan.faults.scenarios.as_ref()?.timing.election_ms)
     }
 }

@@ -20,7 +20,7 @@ pub(super) struct Tests<'a> {
 
 impl Tests<'_> {
     /// Runs the `first_` test. Returns `None` if the run has no tests.
-    pub fn begin_tests(&self) -> Result<Option<Drivers<'_>>> {
+    pub(crate) fn begin_tests(&self) -> Result<Option<Drivers<'_>>> {
         let Some(plan) = &self.run.plan.tests else {
             return Ok(None);
         };
@@ -90,7 +90,7 @@ impl Tests<'_> {
     }
 
     /// Runs the drivers during the faults. If they can do no more, the faults end too.
-    pub fn drive_tests(&self, drivers: &mut Drivers<'_>) -> Result<()> {
+    pub(crate) fn drive_tests(&self, drivers: &mut Drivers<'_>) -> Result<()> {
         let entered = self
             .run
             .cluster
@@ -112,7 +112,7 @@ impl Tests<'_> {
     }
 
     /// Ends the drivers, so that the nodes' states come to rest.
-    pub fn end_drivers<'a>(
+    pub(crate) fn end_drivers<'a>(
         &self,
         mut drivers: Drivers<'a>,
         has_recovered: bool,
@@ -124,7 +124,7 @@ impl Tests<'_> {
     }
 
     /// Runs the last test. It may destroy the state, so clients and digests must be done with that.
-    pub fn finish_tests(&self, mut drivers: Drivers<'_>) -> Result<()> {
+    pub(crate) fn finish_tests(&self, mut drivers: Drivers<'_>) -> Result<()> {
         self.run.notifier.phase("ending the tests");
         let has_ended_early = drivers.is_done && self.run.plan.has_only_tests();
         self.run

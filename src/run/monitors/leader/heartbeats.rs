@@ -23,7 +23,7 @@ pub(super) struct Heartbeats {
 }
 
 impl Heartbeats {
-    pub fn new(nodes: usize) -> Self {
+    pub(crate) fn new(nodes: usize) -> Self {
         Heartbeats {
             counted: vec![vec![0; nodes]; nodes],
             led_by: vec![[None; 2]; nodes],
@@ -34,7 +34,7 @@ impl Heartbeats {
 
     /// Takes in the bytes so far, by sender and receiver. Only an answered message makes an
     /// exchange: a node that is paused or cut off one way still receives.
-    pub fn observe(&mut self, traffic: &[Vec<u64>], leader: Option<usize>, now: Instant) {
+    pub(crate) fn observe(&mut self, traffic: &[Vec<u64>], leader: Option<usize>, now: Instant) {
         let fresh = |from: usize, to: usize| traffic[from][to] - self.counted[from][to];
         let pairs = (0..traffic.len())
             .flat_map(|one| (0..one).map(move |other| [(one, other), (other, one)]));
@@ -69,13 +69,13 @@ impl Heartbeats {
     }
 
     /// Returns whom a node follows. A leader follows itself, also when it is cut off.
-    pub fn follows(&self, node: usize) -> Option<usize> {
+    pub(crate) fn follows(&self, node: usize) -> Option<usize> {
         let [earlier, last] = self.led_by[node];
         last.filter(|_| earlier == last)
     }
 
     /// Returns the node that a majority follows.
-    pub fn leader(&self) -> Option<usize> {
+    pub(crate) fn leader(&self) -> Option<usize> {
         let nodes = 0..self.led_by.len();
         nodes.clone().find(|&leader| {
             let followers = nodes
@@ -86,7 +86,7 @@ impl Heartbeats {
     }
 
     /// Takes a silent leader's followers from it.
-    pub fn forget(&mut self, leader: usize) {
+    pub(crate) fn forget(&mut self, leader: usize) {
         self.led_by
             .iter_mut()
             .flatten()

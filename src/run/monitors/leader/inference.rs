@@ -19,20 +19,20 @@ const STREAK_MIN: u64 = 10;
 
 impl LeaderMonitor {
     /// Takes in that a node logged its election, for [`LeaderMonitor::infer`].
-    pub fn has_logged_win(&self, node: &str) {
+    pub(crate) fn has_logged_win(&self, node: &str) {
         if let Some(at) = self.index_of(node) {
             self.seen.lock().logged_winner = Some(at);
         }
     }
 
     /// Returns whether the traffic singles out no node, and no log has named a leader.
-    pub fn is_mesh(&self) -> bool {
+    pub(crate) fn is_mesh(&self) -> bool {
         self.seen.lock().is_mesh
     }
 
     /// Infers the leader until the run is over, from the best clue that has named one so far.
     /// `traffic` returns the bytes that the nodes have sent each other, if those can be seen.
-    pub fn infer(
+    pub(crate) fn infer(
         &self,
         plan: &Plan,
         signal: &Signal,

@@ -38,7 +38,11 @@ pub(super) struct Topology {
 
 impl Topology {
     /// Takes in the links that had an exchange since the last call.
-    pub fn observe(&mut self, links: impl IntoIterator<Item = (usize, usize)>, now: Instant) {
+    pub(crate) fn observe(
+        &mut self,
+        links: impl IntoIterator<Item = (usize, usize)>,
+        now: Instant,
+    ) {
         for link in links {
             *self.round.entry(link).or_default() += 1;
         }

@@ -79,7 +79,7 @@ pub(super) struct Book {
 }
 
 /// Returns the messages of the assertions that fail in one line.
-pub fn failures_in(line: &str) -> Vec<String> {
+pub(crate) fn failures_in(line: &str) -> Vec<String> {
     let mut book = Book::default();
     book.read("", line);
     book.early
@@ -90,14 +90,14 @@ pub fn failures_in(line: &str) -> Vec<String> {
 
 impl Book {
     /// Records the failures so far at once, and the others as they are found.
-    pub fn record_into(&mut self, recorder: Arc<Recorder>) {
+    pub(crate) fn record_into(&mut self, recorder: Arc<Recorder>) {
         self.early.drain(..).for_each(|it| it.record(&recorder));
         self.recorder = Some(recorder);
     }
 
     /// Reads a line of a node or a test. Returns the names of its events, and the messages of the
     /// assertions that it has reached.
-    pub fn read(&mut self, who: &str, line: &str) -> Vec<String> {
+    pub(crate) fn read(&mut self, who: &str, line: &str) -> Vec<String> {
         self.has_lines = true;
         let line = NOT_FINITE.replace_all(line, "${1}null");
         let (mut rest, mut reached) = (&*line, Vec::new());
@@ -213,7 +213,7 @@ impl Book {
     }
 
     /// Returns the note, unless no line came. `unread` has the logs that were not read whole.
-    pub fn to_note(&self, mut unread: Vec<String>) -> Option<Assertions> {
+    pub(crate) fn to_note(&self, mut unread: Vec<String>) -> Option<Assertions> {
         unread.extend(self.unread.iter().map(|(why, count)| match count {
             1 => format!("an assertion's line is malformed or over 1 MiB ({why})"),
             _ => format!("{count} assertions' lines are malformed or over 1 MiB ({why})"),

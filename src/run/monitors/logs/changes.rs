@@ -19,7 +19,7 @@ pub(super) struct Changes {
 }
 
 impl Changes {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Changes {
             inotify: Inotify::init(InitFlags::IN_CLOEXEC | InitFlags::IN_NONBLOCK).ok(),
             folders: HashMap::new(),
@@ -27,7 +27,7 @@ impl Changes {
     }
 
     /// Reports the changes of a file from now on, which need not exist yet. Returns whether it can.
-    pub fn watch(&mut self, file: &Path) -> bool {
+    pub(crate) fn watch(&mut self, file: &Path) -> bool {
         let events = AddWatchFlags::IN_MODIFY | AddWatchFlags::IN_MOVED_TO;
         let both = self.inotify.as_ref().zip(file.parent());
         both.is_some_and(|(inotify, folder)| {
@@ -40,7 +40,7 @@ impl Changes {
 
     /// Waits at most this long, and returns the watched files that have changed since the last call.
     /// Returns `None` if any may have, or a watch has ended.
-    pub fn wait(&self, limit: Duration) -> Option<Vec<PathBuf>> {
+    pub(crate) fn wait(&self, limit: Duration) -> Option<Vec<PathBuf>> {
         let Some(inotify) = &self.inotify else {
             thread::sleep(limit);
             return None;

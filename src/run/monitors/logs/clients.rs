@@ -16,7 +16,7 @@ pub(super) struct ClientLogs {
 }
 
 impl ClientLogs {
-    pub fn new(run: &RunFolder, end_bytes: u64, begun: Instant) -> Self {
+    pub(crate) fn new(run: &RunFolder, end_bytes: u64, begun: Instant) -> Self {
         ClientLogs {
             folder: run.path().join(CLIENTS),
             end_bytes,
@@ -25,7 +25,7 @@ impl ClientLogs {
     }
 
     /// Frees the middle of those that are too long, unless it has just done so.
-    pub fn limit(&mut self, now: Instant) {
+    pub(crate) fn limit(&mut self, now: Instant) {
         if now >= self.next_look {
             self.next_look = now + PERIOD;
             for name in self.names() {
@@ -35,7 +35,7 @@ impl ClientLogs {
     }
 
     /// Closes the holes. Returns the name of each log that had one, and the bytes that it has lost.
-    pub fn finish(&self) -> Vec<(String, io::Result<u64>)> {
+    pub(crate) fn finish(&self) -> Vec<(String, io::Result<u64>)> {
         Vec::from_iter(self.names().into_iter().filter_map(|name| {
             let dropped = long_logs::finish(&self.folder.join(&name), self.end_bytes)?;
             Some((format!("{CLIENTS}/{name}"), dropped))

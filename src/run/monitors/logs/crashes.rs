@@ -21,7 +21,7 @@ type Place = (u64, u64);
 type Key = (String, Fate, Vec<u64>);
 
 /// Returns whether the definition tolerates the crash that `text` describes.
-pub fn is_tolerated(definition: &Definition, text: &str) -> bool {
+pub(crate) fn is_tolerated(definition: &Definition, text: &str) -> bool {
     let mut patterns = definition.crashes.tolerate.iter();
     patterns.any(|pattern| pattern.regex().is_match(text))
 }
@@ -36,7 +36,7 @@ pub(super) struct CrashReports {
 }
 
 impl CrashReports {
-    pub fn new(node: &str, definition: Option<Arc<Definition>>) -> Self {
+    pub(crate) fn new(node: &str, definition: Option<Arc<Definition>>) -> Self {
         CrashReports {
             node: node.to_owned(),
             definition,
@@ -46,7 +46,14 @@ impl CrashReports {
         }
     }
 
-    pub fn read(&mut self, line: &str, log: &Path, offset: u64, now: Instant, excuses: &Excuses) {
+    pub(crate) fn read(
+        &mut self,
+        line: &str,
+        log: &Path,
+        offset: u64,
+        now: Instant,
+        excuses: &Excuses,
+    ) {
         excuses.note_errors(&self.node, crash::errors_in(line), now);
         let reports = self.reader.push(line, (ms(now - self.begun), offset));
         self.keep(reports, log, excuses);
@@ -69,13 +76,18 @@ impl CrashReports {
     }
 
     /// Takes the end of the log.
-    pub fn end(&mut self, log: &Path, excuses: &Excuses) {
+    pub(crate) fn end(&mut self, log: &Path, excuses: &Excuses) {
         let rest = self.reader.finish();
         self.keep(rest, log, excuses);
     }
 
     /// Returns the notes for the log of this name, with times from `zero`.
-    pub fn into_notes(self, log: &str, is_in_stream: bool, zero: Instant) -> Vec<LoggedCrash> {
+    pub(crate) fn into_notes(
+        self,
+        log: &str,
+        is_in_stream: bool,
+        zero: Instant,
+    ) -> Vec<LoggedCrash> {
         let found = self.found.into_iter();
         let notes = found.map(|((_, fate, faults), (report, count))| LoggedCrash {
             node: self.node.clone(),

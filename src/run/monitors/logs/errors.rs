@@ -23,7 +23,7 @@ pub(super) struct Errors {
 }
 
 impl Errors {
-    pub fn new(node: &str, log: &str) -> Self {
+    pub(crate) fn new(node: &str, log: &str) -> Self {
         Errors {
             node: node.to_owned(),
             log: log.to_owned(),
@@ -32,7 +32,7 @@ impl Errors {
         }
     }
 
-    pub fn read(&mut self, line: &str, number: u64, now: Instant) {
+    pub(crate) fn read(&mut self, line: &str, number: u64, now: Instant) {
         let line = histories::envelope::without_colours(line);
         let Some(severity) = Severity::of(&line) else {
             return;
@@ -64,12 +64,12 @@ impl Errors {
     }
 
     /// Takes all that was logged so far for normal.
-    pub fn end_startup(&mut self) {
+    pub(crate) fn end_startup(&mut self) {
         self.usual = std::mem::take(&mut self.found).into_keys().collect();
     }
 
     /// Returns the errors that no log had during the start, with times from `zero`.
-    pub fn new_among(logs: &[&Errors], zero: Instant) -> Vec<LoggedError> {
+    pub(crate) fn new_among(logs: &[&Errors], zero: Instant) -> Vec<LoggedError> {
         let all = logs.iter().flat_map(|log| &log.found);
         let new = all.filter(|(wording, _)| logs.iter().all(|log| !log.usual.contains(*wording)));
         Vec::from_iter(new.map(|(_, (first, read))| LoggedError {

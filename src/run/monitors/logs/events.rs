@@ -24,7 +24,7 @@ const NAME_CHARS_MAX: usize = 100;
 type Listener = Box<dyn Fn(Logged) + Send>;
 
 /// Follows the lines of all nodes.
-pub struct Follower {
+pub(crate) struct Follower {
     groups: Vec<Followed>,
     patterns: Vec<Pattern>,
     /// Those for the events and assertions of the SDK.
@@ -35,7 +35,7 @@ pub struct Follower {
 }
 
 /// The events that the nodes of a group log.
-pub struct Followed {
+pub(crate) struct Followed {
     pub group: Option<String>,
     pub nodes: Vec<Name>,
     pub events: Events,
@@ -57,7 +57,7 @@ struct Found {
 }
 
 impl Follower {
-    pub fn new(groups: Vec<Followed>, schedule: &Schedule) -> Self {
+    pub(crate) fn new(groups: Vec<Followed>, schedule: &Schedule) -> Self {
         let conditions = schedule.faults.iter().flat_map(Planned::alternatives);
         let signs: BTreeSet<Sign> = conditions.filter_map(Condition::sign).collect();
         let (mut patterns, mut reached) = (Vec::new(), Vec::new());
@@ -91,7 +91,7 @@ impl Follower {
     }
 
     /// Passes all events to `listener`: those so far at once, and the others as they are found.
-    pub fn tell(&self, listener: impl Fn(Logged) + Send + 'static) {
+    pub(crate) fn tell(&self, listener: impl Fn(Logged) + Send + 'static) {
         let mut found = self.found.lock();
         found.listener = Some(Box::new(listener));
         for (logged, since) in std::mem::take(&mut found.early) {
@@ -100,7 +100,7 @@ impl Follower {
     }
 
     /// Announces each find from now on.
-    pub fn announce_to(&self, signal: Signal) {
+    pub(crate) fn announce_to(&self, signal: Signal) {
         self.found.lock().nemesis = Some(signal);
     }
 
@@ -110,7 +110,7 @@ impl Follower {
     }
 
     /// Adds what was found since the last call.
-    pub fn update(&self, sightings: &mut Sightings) {
+    pub(crate) fn update(&self, sightings: &mut Sightings) {
         for (sign, node) in self.found.lock().fresh.drain(..) {
             sightings.add(sign, node);
         }

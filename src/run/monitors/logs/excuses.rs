@@ -17,7 +17,7 @@ const LAST_WORDS_LIMIT: Duration = Duration::from_secs(2);
 
 /// The faults that may crash a node, with the parts of its logs that they cover.
 #[derive(Debug, Default)]
-pub struct Excuses {
+pub(crate) struct Excuses {
     all: Mutex<Vec<Excuse>>,
     /// When each node's current process last named each error.
     named: Mutex<BTreeMap<String, BTreeMap<FaultError, Instant>>>,
@@ -51,7 +51,7 @@ enum Process {
 
 impl Excuses {
     /// Takes in a fault's event. `logs` gives the logs of a node.
-    pub fn note(&self, fault: &Fault, logs: impl Fn(&str) -> Vec<PathBuf>) {
+    pub(crate) fn note(&self, fault: &Fault, logs: impl Fn(&str) -> Vec<PathBuf>) {
         let Ok(kind) = fault.kind.parse::<Kind>() else {
             return;
         };
@@ -97,14 +97,14 @@ impl Excuses {
 
     /// Returns the fault that is to crash the node's process at a failpoint. Only its healing tells
     /// whether it did.
-    pub fn ordered_crash(&self, node: &str) -> Option<u64> {
+    pub(crate) fn ordered_crash(&self, node: &str) -> Option<u64> {
         let excuses = self.all.lock();
         let mut armed = (excuses.iter()).filter(|it| it.process == Process::UnderFault);
         Some(armed.find(|it| it.orders_crash && *it.node == *node)?.fault)
     }
 
     /// Takes in that a node has exited. Returns the latest healed fault that had hit its process, if any.
-    pub fn note_exit(&self, node: &str) -> Option<u64> {
+    pub(crate) fn note_exit(&self, node: &str) -> Option<u64> {
         let mut cause = None;
         for excuse in self.all.lock().iter_mut().filter(|it| *it.node == *node) {
             if excuse.end() {
@@ -116,7 +116,7 @@ impl Excuses {
     }
 
     /// Takes in that a supervisor starts the node that has exited. A fault may hit it again.
-    pub fn note_restart(&self, node: &str) {
+    pub(crate) fn note_restart(&self, node: &str) {
         for excuse in self.all.lock().iter_mut().filter(|it| *it.node == *node) {
             excuse.awaits_start = false;
             if excuse.process == Process::Down {
@@ -126,7 +126,7 @@ impl Excuses {
     }
 
     /// Returns whether a fault that may end the node is in force, or has damaged its files.
-    pub fn may_end(&self, node: &str) -> bool {
+    pub(crate) fn may_end(&self, node: &str) -> bool {
         let is_in_force =
             |excuse: &Excuse| matches!(excuse.process, Process::UnderFault | Process::Down);
         let excuses = self.all.lock();
@@ -136,18 +136,18 @@ impl Excuses {
     }
 
     /// Returns whether a fault has damaged the node's files for good.
-    pub fn is_damaged(&self, node: &str) -> bool {
+    pub(crate) fn is_damaged(&self, node: &str) -> bool {
         let excuses = self.all.lock();
         (excuses.iter()).any(|it| it.kind.damage_lasts() && *it.node == *node)
     }
 
     /// Returns whether a node has died of a healed fault and was not taken yet.
-    pub fn has_dead(&self) -> bool {
+    pub(crate) fn has_dead(&self) -> bool {
         self.all.lock().iter().any(|it| it.awaits_start)
     }
 
     /// Returns those nodes, to be started again.
-    pub fn take_dead(&self) -> Vec<Arc<str>> {
+    pub(crate) fn take_dead(&self) -> Vec<Arc<str>> {
         let mut excuses = self.all.lock();
         let take = |it: &mut Excuse| std::mem::take(&mut it.awaits_start).then(|| it.node.clone());
         excuses.iter_mut().filter_map(take).collect()
@@ -169,7 +169,7 @@ impl Excuses {
     }
 
     /// Returns the errors that a node named just before its exit.
-    pub fn take_last_errors(&self, node: &str, now: Instant) -> BTreeSet<FaultError> {
+    pub(crate) fn take_last_errors(&self, node: &str, now: Instant) -> BTreeSet<FaultError> {
         let mut named = self.named.lock().remove(node).unwrap_or_default();
         named.retain(|_, at| now.saturating_duration_since(*at) <= LAST_WORDS_LIMIT);
         named.into_keys().collect()

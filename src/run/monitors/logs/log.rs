@@ -38,7 +38,12 @@ pub(super) struct Log {
 }
 
 impl Log {
-    pub fn new(search: Search, path: PathBuf, end_bytes: Option<u64>, is_here: bool) -> Self {
+    pub(crate) fn new(
+        search: Search,
+        path: PathBuf,
+        end_bytes: Option<u64>,
+        is_here: bool,
+    ) -> Self {
         Log {
             path,
             end_bytes,
@@ -52,7 +57,7 @@ impl Log {
         }
     }
 
-    pub fn collect<T>(&mut self, step: fn(&mut Collector) -> io::Result<T>) {
+    pub(crate) fn collect<T>(&mut self, step: fn(&mut Collector) -> io::Result<T>) {
         if let Some((collector, next)) = &mut self.collector {
             *next = Instant::now() + SDK_PERIOD;
             if let Err(error) = step(collector) {
@@ -62,19 +67,19 @@ impl Log {
     }
 
     /// Makes the next poll look for a first line of the SDK.
-    pub fn hurry(&mut self) {
+    pub(crate) fn hurry(&mut self) {
         if let Some((_, next)) = &mut self.collector {
             *next = Instant::now();
         }
     }
 
     /// Returns whether it may have lines that only a poll would find.
-    pub fn needs_polls(&self) -> bool {
+    pub(crate) fn needs_polls(&self) -> bool {
         !self.is_watched && (self.collector.is_none() || self.inode.is_some())
     }
 
     /// Polls it, unless it is known not to have changed before `now`. `changed` is from [`Changes::wait`].
-    pub fn follow(
+    pub(crate) fn follow(
         &mut self,
         changes: &mut Changes,
         changed: Option<&[PathBuf]>,
@@ -100,7 +105,7 @@ impl Log {
         self.poll(excuses);
     }
 
-    pub fn poll(&mut self, excuses: &Excuses) {
+    pub(crate) fn poll(&mut self, excuses: &Excuses) {
         let now = Instant::now();
         match &self.collector {
             Some((_, next)) if self.inode.is_none() && now < *next => return,
@@ -152,7 +157,7 @@ impl Log {
     }
 
     /// Replaces the hole by a line that says how much is missing.
-    pub fn close_hole(&mut self) -> io::Result<()> {
+    pub(crate) fn close_hole(&mut self) -> io::Result<()> {
         let Range { start, end } = self.dropped;
         let mark_bytes = long_logs::close_hole(&self.path, start..end)?;
         for (length, _) in self

@@ -62,7 +62,7 @@ struct Feed {
 }
 
 impl Search {
-    pub fn new(name: String, definition: Option<Arc<Definition>>) -> Self {
+    pub(crate) fn new(name: String, definition: Option<Arc<Definition>>) -> Self {
         Search {
             name,
             definition: definition.filter(|it| !it.logs.failures.is_empty()),
@@ -71,7 +71,7 @@ impl Search {
     }
 
     /// Like `new`, and also looks for the crashes and errors of this node.
-    pub fn of_node(name: String, definition: Option<Arc<Definition>>, node: &str) -> Self {
+    pub(crate) fn of_node(name: String, definition: Option<Arc<Definition>>, node: &str) -> Self {
         Search {
             crashes: Some(CrashReports::new(node, definition.clone())),
             errors: Some(Errors::new(node, &name)),
@@ -80,7 +80,7 @@ impl Search {
     }
 
     /// Also passes the lines to `follower`, as those that `node` wrote after `begun`.
-    pub fn feeding(mut self, follower: &Arc<Follower>, node: &str, begun: Instant) -> Self {
+    pub(crate) fn feeding(mut self, follower: &Arc<Follower>, node: &str, begun: Instant) -> Self {
         self.feed = (self.content != Content::Text || follower.is_needed()).then(|| Feed {
             follower: follower.clone(),
             node: node.into(),
@@ -91,28 +91,28 @@ impl Search {
     }
 
     /// Leaves out what the log held before the run.
-    pub fn begin_at(&mut self, offset: u64) {
+    pub(crate) fn begin_at(&mut self, offset: u64) {
         self.offset = offset;
     }
 
-    pub fn offset(&self) -> u64 {
+    pub(crate) fn offset(&self) -> u64 {
         self.offset
     }
 
     /// Notes that the log had this length at `now` or later.
-    pub fn had_length(&mut self, length: u64, now: Instant) {
+    pub(crate) fn had_length(&mut self, length: u64, now: Instant) {
         if let Some(feed) = self.feed.as_mut().filter(|_| self.offset >= length) {
             feed.since = now;
         }
     }
 
     /// Returns why a part of the log was not searched.
-    pub fn unread(&self) -> Option<String> {
+    pub(crate) fn unread(&self) -> Option<String> {
         Some(format!("{}: {}", self.name, self.unread.as_ref()?))
     }
 
     /// Notes why a part of the log is missing.
-    pub fn miss(&mut self, error: &io::Error) {
+    pub(crate) fn miss(&mut self, error: &io::Error) {
         self.lose_trace("the file cannot be read");
         self.unread = Some(error.to_string());
     }
@@ -128,7 +128,7 @@ impl Search {
     }
 
     /// Starts at the beginning again, and keeps the failures found.
-    pub fn rewind(&mut self) {
+    pub(crate) fn rewind(&mut self) {
         self.lose_trace("the node has emptied or replaced the file (hint: open it for appending)");
         (self.offset, self.lines) = (0, 0);
         // What is left may be old.
@@ -138,7 +138,7 @@ impl Search {
     }
 
     /// Skips to `offset`, and notes any part left unsearched.
-    pub fn skip_to(&mut self, offset: u64) {
+    pub(crate) fn skip_to(&mut self, offset: u64) {
         if self.offset < offset {
             self.offset = offset;
             let why = "it grew faster than it could be searched (hint: a higher --log-limit)";
@@ -148,12 +148,12 @@ impl Search {
     }
 
     /// Searches ahead in a log that may vanish. A lasting error shows in the last [`Search::read`].
-    pub fn try_read(&mut self, path: &Path, end: u64, excuses: &Excuses) {
+    pub(crate) fn try_read(&mut self, path: &Path, end: u64, excuses: &Excuses) {
         let _ = self.read_lines(path, end, excuses);
     }
 
     /// Searches the lines that begin before `end`. An unfinished line waits for `u64::MAX`.
-    pub fn read(&mut self, path: &Path, end: u64, excuses: &Excuses) {
+    pub(crate) fn read(&mut self, path: &Path, end: u64, excuses: &Excuses) {
         if let Err(error) = self.read_lines(path, end, excuses) {
             self.miss(&error);
         }
@@ -226,7 +226,7 @@ impl Search {
     }
 
     /// Returns the note for these searches, or `None` if they had no patterns.
-    pub fn to_note<'a>(all: impl Iterator<Item = &'a Search>) -> Option<LogFailures> {
+    pub(crate) fn to_note<'a>(all: impl Iterator<Item = &'a Search>) -> Option<LogFailures> {
         let all: Vec<&Search> = all.filter(|it| it.definition.is_some()).collect();
         all.first()?;
         let count = all.iter().map(|it| it.failures.blamed).sum();

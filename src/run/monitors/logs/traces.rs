@@ -43,7 +43,7 @@ pub(super) struct Traces {
 
 impl Traces {
     /// The copy of a host's file does not tell when a line was written, so that needs `is_here`.
-    pub fn new(
+    pub(crate) fn new(
         group: Option<String>,
         nodes: Vec<Name>,
         definition: Arc<Definition>,
@@ -73,13 +73,13 @@ impl Traces {
     }
 
     /// Keeps a line for the next check, if its node is of this group.
-    pub fn read(&mut self, node: &Name, line: Result<&str, &'static str>, since: Instant) {
+    pub(crate) fn read(&mut self, node: &Name, line: Result<&str, &'static str>, since: Instant) {
         let source = self.nodes.iter().position(|own| own == node);
         self.lines
             .extend(source.map(|source| (source, line.map(str::to_owned), since)));
     }
 
-    pub fn record_into(&mut self, recorder: Arc<Recorder>, clock: Clock) {
+    pub(crate) fn record_into(&mut self, recorder: Arc<Recorder>, clock: Clock) {
         self.history = Some((recorder, clock));
     }
 
@@ -96,7 +96,7 @@ impl Traces {
     }
 
     /// Checks the new lines. Returns their events, each with the time after which it was written.
-    pub fn check(&mut self) -> Vec<(Logged, Instant)> {
+    pub(crate) fn check(&mut self) -> Vec<(Logged, Instant)> {
         let Some(oldest) = self.lines.iter().map(|(.., since)| *since).min() else {
             return Vec::new();
         };
@@ -109,7 +109,7 @@ impl Traces {
             }
         }
         checker.drain();
-        let milestones = checker.take_grouped_milestones();
+        let milestones = checker.take_milestones();
         for (_, raft_group, milestone) in &milestones {
             if let Milestone::Role(Role::Leader, _) = milestone {
                 self.raft_groups.insert(raft_group.clone());
@@ -133,11 +133,11 @@ impl Traces {
             .collect()
     }
 
-    pub fn has_raft_groups(&self) -> bool {
+    pub(crate) fn has_raft_groups(&self) -> bool {
         self.raft_groups.len() > 1
     }
 
-    pub fn publish_roles(&self) {
+    pub(crate) fn publish_roles(&self) {
         let first = self.raft_groups.first().and_then(Option::as_deref);
         match &self.declared[..] {
             [] => self.publish_roles_in(first, None),
@@ -188,7 +188,7 @@ impl Traces {
         }
     }
 
-    pub fn finish(&mut self) -> Option<RaftTrace> {
+    pub(crate) fn finish(&mut self) -> Option<RaftTrace> {
         let summary = (self.checker.is_some() || self.definition.is_traced())
             .then(|| self.checker().finish())?;
         self.record_violations();

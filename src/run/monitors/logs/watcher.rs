@@ -40,7 +40,7 @@ const PERIOD: Duration = Duration::from_millis(10);
 const URGENT_PERIOD: Duration = Duration::from_millis(1);
 
 /// Watches all logs of a run.
-pub struct LogWatcher {
+pub(crate) struct LogWatcher {
     logs: Arc<Mutex<Vec<Log>>>,
     /// `None` once they are finished.
     clients: Arc<Mutex<Option<ClientLogs>>>,
@@ -58,7 +58,7 @@ pub struct LogWatcher {
 }
 
 /// The findings from the complete logs.
-pub struct Kept {
+pub(crate) struct Kept {
     /// `None` if the definition names no failures.
     pub failures: Option<LogFailures>,
     pub crashes: Vec<LoggedCrash>,
@@ -77,7 +77,7 @@ pub struct Kept {
 impl LogWatcher {
     /// Starts watching the nodes' standard streams, before any node runs.
     /// They are searched for the failures and events that their definition names, if they have one.
-    pub fn start(
+    pub(crate) fn start(
         plan: &Plan,
         folder: &RunFolder,
         has_definition: bool,
@@ -220,7 +220,7 @@ impl LogWatcher {
     }
 
     /// Also watches the logs of a test, which are in `home`.
-    pub fn add_test(&self, folder: &RunFolder, name: &str, home: &Path) {
+    pub(crate) fn add_test(&self, folder: &RunFolder, name: &str, home: &Path) {
         for path in ["stderr.log", "stdout.log"].map(|it| home.join(it)) {
             let search = Search::new(shown(folder, &path), None);
             (self.logs.lock()).push(Log::new(search, path, Some(self.end_bytes), true));
@@ -229,7 +229,7 @@ impl LogWatcher {
     }
 
     /// Records the failed assertions and the broken rules, from the first on.
-    pub fn record_failures(&self, recorder: Arc<Recorder>, clock: &Clock) {
+    pub(crate) fn record_failures(&self, recorder: Arc<Recorder>, clock: &Clock) {
         for traces in self.follower.traces.lock().iter_mut() {
             traces.record_into(recorder.clone(), clock.clone());
         }
@@ -237,7 +237,7 @@ impl LogWatcher {
     }
 
     /// Takes the errors that the nodes have logged until now for normal.
-    pub fn end_startup(&self) {
+    pub(crate) fn end_startup(&self) {
         for log in self
             .logs
             .lock()
@@ -250,18 +250,18 @@ impl LogWatcher {
     }
 
     /// Reads the assertions that were written until now, so that they precede the next event.
-    pub fn flush_assertions(&self) {
+    pub(crate) fn flush_assertions(&self) {
         flush(&self.logs, &self.excuses, &[Content::Sdk]);
     }
 
     /// Returns a function that also reads the lines of the nodes, for threads that cannot borrow the watcher.
-    pub fn flusher(&self) -> impl Fn() + use<> {
+    pub(crate) fn flusher(&self) -> impl Fn() + use<> {
         let (logs, excuses) = (Arc::clone(&self.logs), Arc::clone(&self.excuses));
         move || flush(&logs, &excuses, &[Content::Sdk, Content::Text])
     }
 
     /// Also watches the log files that the definition names.
-    pub fn add_files(&self, system: &System, folder: &RunFolder) {
+    pub(crate) fn add_files(&self, system: &System, folder: &RunFolder) {
         let mut logs = self.logs.lock();
         let nodes = 0..system.nodes_count();
         let all: Vec<_> = nodes.map(|at| system.log_files(folder, at)).collect();
@@ -283,7 +283,7 @@ impl LogWatcher {
     }
 
     /// Lets the role probes of a group see its trace.
-    pub fn share_roles(&self, system: &System) {
+    pub(crate) fn share_roles(&self, system: &System) {
         for traces in self
             .follower
             .traces
@@ -297,7 +297,7 @@ impl LogWatcher {
     }
 
     /// Says whether new lines must be read as soon as they are written.
-    pub fn set_urgent(&self, is_urgent: bool) {
+    pub(crate) fn set_urgent(&self, is_urgent: bool) {
         if !self.is_urgent.swap(is_urgent, Ordering::Relaxed) && is_urgent {
             // The thread runs until the watcher is dropped.
             let _ = self.wake.send(());
@@ -305,14 +305,14 @@ impl LogWatcher {
     }
 
     /// Returns whether only [`LogWatcher::poll`] finds the lines of some log at once.
-    pub fn needs_polls(&self) -> bool {
+    pub(crate) fn needs_polls(&self) -> bool {
         self.logs
             .try_lock()
             .is_none_or(|logs| logs.iter().any(Log::needs_polls))
     }
 
     /// Reads the new lines now. It leaves that to the watching thread if that is at it.
-    pub fn poll(&self) {
+    pub(crate) fn poll(&self) {
         if let Some(mut logs) = self.logs.try_lock() {
             logs.iter_mut().for_each(|log| log.poll(&self.excuses));
             self.follower.check_traces();
@@ -320,7 +320,7 @@ impl LogWatcher {
     }
 
     /// Searches the rest, closes the holes, and writes each log's times, counted from `zero`.
-    pub fn finish(&self, zero: Instant) -> Kept {
+    pub(crate) fn finish(&self, zero: Instant) -> Kept {
         let mut logs = std::mem::take(&mut *self.logs.lock());
         logs.sort_by(|one, other| one.path.cmp(&other.path));
         let (mut cuts, mut crashes, mut unsearched) = (Vec::new(), Vec::new(), Vec::new());

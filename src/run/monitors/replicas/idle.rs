@@ -14,7 +14,7 @@ use crate::run::monitors::leader::Leader;
 impl Probes<'_> {
     /// Waits until every follower has reached its leader's position, or one has stood still for
     /// `limit_ms`. Returns `None` if neither is shown, as without a leader or positions.
-    pub fn idle_lag(
+    pub(crate) fn idle_lag(
         &self,
         limit_ms: &dyn Fn() -> u64,
         is_over: &dyn Fn() -> bool,

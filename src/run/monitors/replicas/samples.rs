@@ -37,14 +37,14 @@ const POSITIONS_MAX: usize = 50_000;
 
 impl Probes<'_> {
     /// Returns whether the definition promises that a digest and its position belong together.
-    pub fn can_sample(&self) -> bool {
+    pub(crate) fn can_sample(&self) -> bool {
         self.replicas
             .as_ref()
             .is_some_and(|it| it.position.is_some())
     }
 
     /// Samples on the calling thread until the run is over, or two samples conflict.
-    pub fn sample(&self, signal: &Signal, clock: &Clock, pace: Pace) -> Result<Sampled> {
+    pub(crate) fn sample(&self, signal: &Signal, clock: &Clock, pace: Pace) -> Result<Sampled> {
         self.entrance.enter().map_err(Error::failed)?;
         let (runtime, mut samples) = (runtime()?, Samples::default());
         let probes = || self.digests.iter().zip(&self.names);

@@ -19,7 +19,7 @@ struct Known {
 impl Ids {
     /// Takes in the node's id in a list. Returns whether it is a member's. A node that lags may
     /// still list an id that was removed, and that does not count.
-    pub fn read(&self, id: Option<&str>) -> bool {
+    pub(crate) fn read(&self, id: Option<&str>) -> bool {
         let mut known = self.known.lock();
         let id = id.filter(|id| !known.removed.contains(*id));
         known.current = id.map(str::to_owned).or(known.current.take());
@@ -27,12 +27,12 @@ impl Ids {
     }
 
     /// Returns the id to remove. It stays known after a removal whose answer was lost.
-    pub fn current(&self) -> Option<String> {
+    pub(crate) fn current(&self) -> Option<String> {
         self.known.lock().current.clone()
     }
 
     /// Takes in that the node's removal is confirmed.
-    pub fn retire(&self) {
+    pub(crate) fn retire(&self) {
         let Known { current, removed } = &mut *self.known.lock();
         removed.extend(current.take());
     }

@@ -19,7 +19,7 @@ pub(super) struct RaftKv {
 }
 
 impl RaftKv {
-    pub fn new(system: &System) -> Result<Self> {
+    pub(crate) fn new(system: &System) -> Result<Self> {
         Ok(RaftKv {
             nodes: system.client_nodes(),
             roles: system.role_probes()?,

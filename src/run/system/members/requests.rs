@@ -27,7 +27,7 @@ pub(super) struct Requests {
 
 impl Requests {
     /// Fails if `list` cannot be filled in for a node of `system`.
-    pub fn new(requests: &MemberRequests, system: &System) -> Result<Self> {
+    pub(crate) fn new(requests: &MemberRequests, system: &System) -> Result<Self> {
         let nodes = 0..system.nodes_count();
         let with_id = nodes.clone().filter(|_| requests.member_id.is_some());
         let requests = Requests {

@@ -45,7 +45,7 @@ impl Build {
         }
     }
 
-    pub fn differs_from(&self, other: &Build) -> bool {
+    pub(crate) fn differs_from(&self, other: &Build) -> bool {
         self.version != other.version
             || self
                 .checksum

@@ -41,7 +41,7 @@ pub(super) struct Images {
 }
 
 impl Images {
-    pub fn learn(&mut self, run: &RunSummary) {
+    pub(crate) fn learn(&mut self, run: &RunSummary) {
         self.searched_ms = self.searched_ms.saturating_add(run.elapsed_ms);
         if let Some(booted) = &run.images {
             self.has_recorded |= booted.recorded.images > 0;

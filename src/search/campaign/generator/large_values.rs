@@ -17,7 +17,7 @@ const PADDING_BYTES: u64 = 64;
 
 impl PlanGenerator {
     /// Returns the plan of that run, if the campaign needs one and has room for it.
-    pub fn text_trial(&mut self, runs_max: u64, left_ms: u64) -> Option<Plan> {
+    pub(crate) fn text_trial(&mut self, runs_max: u64, left_ms: u64) -> Option<Plan> {
         let is_open = !self.stores_text
             && !Doubt::settled(&self.base, &self.typed).contains(&Doubt::Text)
             && self.base.takes_large_values()
@@ -34,7 +34,7 @@ impl PlanGenerator {
 
     /// Learns from that run whether the system stores text, and returns that. One text that has come back
     /// intact is proof enough.
-    pub fn learn_text(&mut self, history: Option<&History>) -> bool {
+    pub(crate) fn learn_text(&mut self, history: Option<&History>) -> bool {
         self.stores_text = has_read_back(history) == Some(true);
         self.remarks.extend((!self.stores_text).then(|| {
             format!(
@@ -46,7 +46,7 @@ impl PlanGenerator {
     }
 
     /// Learns from any other run.
-    pub fn learn_large_values(&mut self, history: Option<&History>) {
+    pub(crate) fn learn_large_values(&mut self, history: Option<&History>) {
         self.has_read_large = self.has_read_large.max(has_read_back(history));
     }
 

@@ -40,7 +40,7 @@ impl Leaks {
     }
 
     /// Returns whether the leaks so far may be due to a choice.
-    pub fn are_avoidable(&self) -> bool {
+    pub(crate) fn are_avoidable(&self) -> bool {
         match &self.suspects {
             Some(suspects) => !suspects.is_empty(),
             None => !self.avoided.is_empty(),
@@ -48,7 +48,7 @@ impl Leaks {
     }
 
     /// Takes the avoided values out of those that vary.
-    pub fn narrow(&self, mut definition: Arc<Definition>) -> Arc<Definition> {
+    pub(crate) fn narrow(&self, mut definition: Arc<Definition>) -> Arc<Definition> {
         for (option, avoided) in &self.avoided {
             if let Some(values) = Arc::make_mut(&mut definition).vary.options.get_mut(option) {
                 values.retain(|value| value != avoided);

@@ -24,7 +24,7 @@ const RATE_PER_S: u64 = 200;
 
 impl PlanGenerator {
     /// Plans the simple runs, unless the user has said what the runs must contain.
-    pub fn plan_simple_runs(&mut self, runs_max: u64) {
+    pub(crate) fn plan_simple_runs(&mut self, runs_max: u64) {
         let faults = &self.base.faults;
         let is_free = self.typed.scenarios.scenarios.is_none()
             && !faults.required

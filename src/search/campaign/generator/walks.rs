@@ -51,7 +51,7 @@ pub(super) struct Walks {
 
 impl Walks {
     /// Takes the options of the base plan, and the sizes of the other runs.
-    pub fn new(base: &Plan, args: &PlanArgs, sizes: &[usize]) -> Result<Self, PlanError> {
+    pub(crate) fn new(base: &Plan, args: &PlanArgs, sizes: &[usize]) -> Result<Self, PlanError> {
         let definition = base.system.definition()?;
         // What the user has chosen or accepted may not hold with other settings.
         let is_free = !base.faults.are_asked_for()
@@ -123,7 +123,7 @@ impl Walks {
     }
 
     /// Draws no other sizes. Without elections, quorums may be fixed for the usual one.
-    pub fn keep_size(&mut self) {
+    pub(crate) fn keep_size(&mut self) {
         (self.settings).retain(|setting| !matches!(setting, Some(Unasked::Nodes(_))));
     }
 }

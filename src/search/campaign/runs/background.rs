@@ -30,14 +30,14 @@ pub(super) struct Background {
 }
 
 impl Background {
-    pub fn new(retests: Vec<DueRetest>) -> Self {
+    pub(crate) fn new(retests: Vec<DueRetest>) -> Self {
         Background {
             queue: retests,
             ..Background::default()
         }
     }
 
-    pub fn is_retesting(&self) -> bool {
+    pub(crate) fn is_retesting(&self) -> bool {
         self.turns().next().is_some()
     }
 
@@ -52,12 +52,12 @@ impl Background {
         self.queue.iter().chain(under_way).map(|due| due.turn)
     }
 
-    pub fn is_idle(&self) -> bool {
+    pub(crate) fn is_idle(&self) -> bool {
         !self.is_retesting() && self.studies.is_empty()
     }
 
     /// Counts the work that has ended, and begins the next if the work under way leaves room for it.
-    pub fn tend(
+    pub(crate) fn tend(
         &mut self,
         campaign: &mut Campaign,
         runner: &Runner<Job>,

@@ -30,7 +30,7 @@ pub(super) enum Turn {
 impl Turn {
     /// Returns what is still to be learnt from a problem's plan in a campaign of `time_ms`, in which
     /// its runs have taken `spent_ms`.
-    pub fn due(inherited: &Inherited, spent_ms: u64, time_ms: u64) -> Option<Turn> {
+    pub(crate) fn due(inherited: &Inherited, spent_ms: u64, time_ms: u64) -> Option<Turn> {
         let all = inherited.all_retests();
         let cost_ms = all.passes_left() * spent_ms / inherited.retest.passed.max(1);
         let is_fixed = inherited.problem.status == Status::Fixed;
@@ -49,17 +49,17 @@ impl Turn {
 
     /// Returns the turn after this one. Only a first look has one: any other is decided, or has run
     /// out of time.
-    pub fn next(self, inherited: &Inherited, spent_ms: u64, time_ms: u64) -> Option<Turn> {
+    pub(crate) fn next(self, inherited: &Inherited, spent_ms: u64, time_ms: u64) -> Option<Turn> {
         let has_looked = matches!(self, Turn::FirstLook(_)) && inherited.retest.has_runs();
         Turn::due(inherited, spent_ms, time_ms).filter(|_| has_looked)
     }
 
     /// Returns whether it is unlikely to change a status, and so gets little time.
-    pub fn is_minor(self) -> bool {
+    pub(crate) fn is_minor(self) -> bool {
         self >= Turn::SpotCheck
     }
 
-    pub fn extent(self) -> Extent {
+    pub(crate) fn extent(self) -> Extent {
         match self {
             Turn::FirstLook(_) => Extent::FirstLook,
             Turn::Proof { .. } | Turn::Slow => Extent::Proof,

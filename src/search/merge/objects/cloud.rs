@@ -47,13 +47,13 @@ fn runtime() -> io::Result<Runtime> {
 }
 
 /// Checks the URL without contacting the store.
-pub fn validate(url: &str) -> Result<()> {
+pub(crate) fn validate(url: &str) -> Result<()> {
     open(url, &[]).map(drop)
 }
 
 /// Copies one object, or all objects under a prefix, into a folder. Returns the file or the folder.
 /// Listed objects that the store does not hand out become `problems`.
-pub fn download(url: &str, folder: &Path, problems: &mut Vec<String>) -> Result<PathBuf> {
+pub(crate) fn download(url: &str, folder: &Path, problems: &mut Vec<String>) -> Result<PathBuf> {
     let (store, key) = open(url, &DOWNLOAD_LIMITS)?;
     let is_archive = Kind::of(Path::new(key.as_ref())).is_some();
     // To read a named file must not need the right to list.
@@ -138,7 +138,7 @@ async fn save(store: &dyn ObjectStore, mut object: GetResult, folder: &Path) -> 
 }
 
 /// Stores a folder as `NAME.tar.gz` under a prefix. The archive never touches a disk.
-pub fn upload(folder: &Path, url: &str, name: &str) -> Result<()> {
+pub(crate) fn upload(folder: &Path, url: &str, name: &str) -> Result<()> {
     let ((store, prefix), runtime) = (open(url, &UPLOAD_LIMITS)?, runtime()?);
     let key = prefix.join(format!("{name}.tar.gz"));
     let mut parts = Parts {

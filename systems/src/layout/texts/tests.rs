@@ -103,7 +103,7 @@ fn every_string_expands_its_placeholders_or_refuses_them() {
                 let client = Layout::sample(&definition).client(&definition.client);
                 let client = serde_json::json!({ "client": client.expect("it was accepted") });
                 let filled = client.pointer(&pointer).and_then(Json::as_str);
-                let port = definition.client_port().to_string();
+                let port = definition.port("client").to_string();
                 assert!(filled.is_some_and(|it| it.ends_with(&port)), "{pointer}");
                 expanded += 1;
             }

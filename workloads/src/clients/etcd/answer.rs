@@ -79,13 +79,13 @@ pub(super) struct Found {
 
 impl Found {
     /// Its value.
-    pub fn text(&self) -> Result<&str, Effect> {
+    pub(crate) fn text(&self) -> Result<&str, Effect> {
         std::str::from_utf8(&self.value)
             .map_err(|_| Effect::Unknown("a value that is not text".to_owned()))
     }
 
     /// Returns the key without `prefix`.
-    pub fn name_below(&self, prefix: &str) -> Result<&str, Effect> {
+    pub(crate) fn name_below(&self, prefix: &str) -> Result<&str, Effect> {
         let key = std::str::from_utf8(&self.key).ok();
         key.and_then(|key| key.strip_prefix(prefix)).ok_or_else(|| {
             let key = String::from_utf8_lossy(&self.key);

@@ -25,7 +25,7 @@ pub(super) struct Gateway {
 }
 
 impl Gateway {
-    pub fn new(connector: Connector, login: Option<Login>) -> Self {
+    pub(crate) fn new(connector: Connector, login: Option<Login>) -> Self {
         let line = Line::new(connector);
         Gateway {
             line,
@@ -35,19 +35,19 @@ impl Gateway {
     }
 
     /// Returns a gateway with the same token and a connection of its own.
-    pub fn fork(&self) -> Self {
+    pub(crate) fn fork(&self) -> Self {
         Gateway {
             token: self.token.clone(),
             ..Gateway::new(self.line.connector().clone(), self.login.clone())
         }
     }
 
-    pub fn close(&mut self) {
+    pub(crate) fn close(&mut self) {
         self.line.close();
     }
 
     /// Sends one request and classifies the response.
-    pub async fn send(
+    pub(crate) async fn send(
         &mut self,
         address: SocketAddr,
         path: &str,
@@ -65,14 +65,14 @@ impl Gateway {
     }
 
     /// Begins a watch on a connection of its own.
-    pub async fn watch(
+    pub(crate) async fn watch(
         &mut self,
         address: SocketAddr,
         body: &Json,
         until: Instant,
     ) -> Step<Stream> {
         let request = self.request(address, "watch", body, until).await?;
-        let opened = Stream::open_with(self.line.connector(), address, &request, until).await;
+        let opened = Stream::open(self.line.connector(), address, &request, until).await;
         opened.map_err(|reply| match answer::classify(reply) {
             Ok(answer) => Effect::NotDone(format!("no stream: {answer}")),
             Err(effect) => effect.for_read(),
@@ -80,7 +80,7 @@ impl Gateway {
     }
 
     /// Gets a token, unless it has one or needs none. This changes no key, so an error is definite.
-    pub async fn log_in(&mut self, address: SocketAddr, until: Instant) -> Step<()> {
+    pub(crate) async fn log_in(&mut self, address: SocketAddr, until: Instant) -> Step<()> {
         let body = match (&self.token, &self.login) {
             (Some(_), _) | (_, None) => return Ok(()),
             (_, Some(Login::Token(token))) => {

@@ -16,7 +16,7 @@ pub(super) struct LeaseRenewer(JoinHandle<()>);
 impl LeaseRenewer {
     /// Renews the lease three times per TTL. Starts at `first`, and moves to the next node whenever
     /// a renewal is not confirmed. A lost lock is detected only on release.
-    pub fn start(
+    pub(crate) fn start(
         mut gateway: Gateway,
         first: &Node,
         nodes: &[Node],

@@ -40,14 +40,14 @@ pub(super) struct Watch {
 
 impl Watches {
     /// Returns the node index of the stream that can continue `key` from this revision.
-    pub fn place(&self, key: &str, from: Option<i64>) -> Option<usize> {
+    pub(crate) fn place(&self, key: &str, from: Option<i64>) -> Option<usize> {
         let mut fitting = self.0.iter().filter(|watch| watch.fits(key, from));
         fitting.next().map(|watch| watch.place)
     }
 
     /// Returns the next events of `key`, starting at `from` or else after the previous piece.
     /// `place` is the index of the node.
-    pub async fn piece(
+    pub(crate) async fn piece(
         &mut self,
         call: &mut Call<'_>,
         key: &str,

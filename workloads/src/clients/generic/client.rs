@@ -24,7 +24,7 @@ use crate::operation::{Completion, Invocation, Outcome};
 /// The generic client. An operation is one request, optionally preceded by a read. A request is
 /// resent only after a redirect.
 #[derive(Debug)]
-pub struct Generic {
+pub(crate) struct Generic {
     options: Arc<Table>,
     surroundings: Surroundings,
     data: Data,

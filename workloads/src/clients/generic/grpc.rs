@@ -156,7 +156,7 @@ pub(super) struct Channels {
 }
 
 impl Channels {
-    pub fn new(connector: &Connector, methods: &Methods) -> Self {
+    pub(crate) fn new(connector: &Connector, methods: &Methods) -> Self {
         Channels {
             connector: connector.for_http2(),
             methods: methods.clone(),
@@ -164,11 +164,11 @@ impl Channels {
         }
     }
 
-    pub fn close(&mut self) {
+    pub(crate) fn close(&mut self) {
         self.idle.clear();
     }
 
-    pub async fn call(
+    pub(crate) async fn call(
         &mut self,
         table: &Table,
         address: SocketAddr,

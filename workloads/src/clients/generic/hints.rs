@@ -20,7 +20,7 @@ pub(super) struct Hints {
 }
 
 impl Hints {
-    pub fn new(nodes: &[Node], surroundings: &Surroundings) -> Self {
+    pub(crate) fn new(nodes: &[Node], surroundings: &Surroundings) -> Self {
         let marks_of = |(at, node): (usize, &Node)| {
             let values = surroundings.nodes.get(at).into_iter().flatten();
             let ports = values
@@ -48,7 +48,7 @@ impl Hints {
 
     /// Returns the node to ask after those in `tried`. For an id that only the system knows, it is
     /// the next one that has not been asked.
-    pub fn next(&self, hint: &str, tried: &[usize]) -> Option<usize> {
+    pub(crate) fn next(&self, hint: &str, tried: &[usize]) -> Option<usize> {
         let (hint, count) = (authority(hint), self.marks.len());
         if ["", "-1", "none", "null", "nil", "unknown"].contains(&&*hint.to_lowercase()) {
             return None;
@@ -81,7 +81,7 @@ impl Hints {
     }
 
     /// Takes in that this node served the request after this hint.
-    pub fn learn(&mut self, hint: &str, node: usize) {
+    pub(crate) fn learn(&mut self, hint: &str, node: usize) {
         if self.learnt.len() >= LEARNT_MAX {
             self.learnt.clear();
         }

@@ -17,7 +17,6 @@ use crate::pattern::Pattern;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Table {
     /// The name of the table gives it.
     #[serde(skip)]
@@ -31,46 +30,46 @@ pub struct Table {
     pub imports: Vec<String>,
     /// For `lines`: the terminator of a request. Defaults to `"\n"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub newline: Option<String>,
+    pub(crate) newline: Option<String>,
     /// For `lines`: a pattern that matches once an answer is complete. Defaults to the end of a line.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub until: Option<Pattern>,
+    pub(crate) until: Option<Pattern>,
     /// For `lines`: a pattern that matches once the server has greeted a new connection.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub greeting: Option<Pattern>,
+    pub(crate) greeting: Option<Pattern>,
     /// For `command`: the working directory.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub working_dir: Option<String>,
+    pub(crate) working_dir: Option<String>,
     /// For `http` and `grpc`: headers of every request.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub headers: BTreeMap<String, String>,
     /// The consistency model that the system promises for transactions. Defaults to
     /// `strict-serializable`. `--consistency-model` overrides it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub promises: Option<Promise>,
+    pub(crate) promises: Option<Promise>,
     /// How to choose the node for a request.
     #[serde(default)]
-    pub node: NodeChoice,
+    pub(crate) node: NodeChoice,
     /// How many redirects are followed in one operation.
     #[serde(default = "redirects_max")]
-    pub redirects_max: u32,
+    pub(crate) redirects_max: u32,
     /// The delay after a failed operation, in milliseconds. Without it, a cluster that rejects
     /// requests immediately would get thousands per second. A failed operation has no effect, so
     /// its longer interval is harmless.
     #[serde(default = "fail_pause_ms")]
-    pub fail_pause_ms: u64,
+    pub(crate) fail_pause_ms: u64,
     /// Response rules for all operations, tried after an operation's own rules.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub answers: Vec<Answer>,
+    pub(crate) answers: Vec<Answer>,
     /// Where a response gives the log position of a write. A read must set its own `position`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub position: Option<PositionSource>,
+    pub(crate) position: Option<PositionSource>,
     /// Where a response gives the position of the last write in the state that served it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub as_of: Option<PositionSource>,
+    pub(crate) as_of: Option<PositionSource>,
     /// The operations by name, such as `read`. Define `cas-missing` if a `cas` that expects a
     /// missing key needs a different request.
-    pub operations: BTreeMap<String, Operation>,
+    pub(crate) operations: BTreeMap<String, Operation>,
 }
 
 /// The request and response rules of one operation.
@@ -81,8 +80,7 @@ pub struct Table {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
-pub struct Operation {
+pub(crate) struct Operation {
     /// For `http`: the method, by default `GET`. For `grpc`: `Put`, `KV/Put` or `store.KV/Put`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub method: Option<String>,
@@ -140,8 +138,7 @@ pub struct Operation {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
-pub struct StaleForm {
+pub(crate) struct StaleForm {
     /// The method.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub method: Option<String>,
@@ -169,27 +166,26 @@ pub struct StaleForm {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Answer {
     /// The required status, such as `404`, `"NOT_FOUND"` or an exit code. If omitted, a rule with
     /// `ok` matches only a success status, and a rule with `is` matches any status.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub status: Option<Status>,
+    pub(crate) status: Option<Status>,
     /// A JSON pointer whose value must be present and not null.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub has: Option<String>,
+    pub(crate) has: Option<String>,
     /// A JSON pointer whose value must be missing or null. The body must be a JSON object.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub lacks: Option<String>,
+    pub(crate) lacks: Option<String>,
     /// Values that the body must have, by JSON pointer: `{ "/success" = true }`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub equals: BTreeMap<String, Json>,
+    pub(crate) equals: BTreeMap<String, Json>,
     /// A pattern that the body must match, or a command's standard error.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub matches: Option<Pattern>,
+    pub(crate) matches: Option<Pattern>,
     /// The operation took effect, and this is its result.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub ok: Option<Source>,
+    pub(crate) ok: Option<Source>,
     /// The outcome, if it is not a success.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub is: Option<Meaning>,
@@ -203,8 +199,7 @@ pub struct Answer {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(untagged, expecting = "expected a status, as a number or a name")]
-#[non_exhaustive]
-pub enum Status {
+pub(crate) enum Status {
     /// An HTTP status or an exit code.
     Number(u16),
     /// A gRPC status, or the type of a RESP answer.
@@ -258,7 +253,7 @@ pub enum Meaning {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-pub enum NodeChoice {
+pub(crate) enum NodeChoice {
     /// The node that last responded, or the next one after a failure. One operation in five goes to
     /// the client's home node, so that every node gets requests.
     #[default]
@@ -273,7 +268,7 @@ pub enum NodeChoice {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-pub enum ResultKind {
+pub(crate) enum ResultKind {
     /// An integer, an integer in a string, or a list of those.
     Number,
     /// A string or a list of strings.

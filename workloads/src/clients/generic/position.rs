@@ -14,7 +14,7 @@ use crate::pattern::Pattern;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-pub enum PositionSource {
+pub(crate) enum PositionSource {
     /// At this JSON pointer, as a number or as text.
     Pointer(String),
     /// In the pattern's first capture group in the body, or else its whole match.

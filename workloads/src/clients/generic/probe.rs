@@ -24,32 +24,31 @@ pub(super) const UNNAMED: &str = "";
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Call {
     /// For `grpc`: the method.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub method: Option<String>,
+    pub(crate) method: Option<String>,
     /// The message or line as JSON. Its strings are templates.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub json: Option<Json>,
+    pub(crate) json: Option<Json>,
     /// For `grpc`: the `.proto` file, if it is not the client's.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub proto: Option<String>,
+    pub(crate) proto: Option<String>,
     /// For `lines`: the request, a template.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub send: Option<String>,
+    pub(crate) send: Option<String>,
     /// For `lines`: a pattern that matches once the answer is complete.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub until: Option<Pattern>,
+    pub(crate) until: Option<Pattern>,
     /// For `resp`: the command and its arguments (templates).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub command: Vec<String>,
+    pub(crate) command: Vec<String>,
     /// The port's name.
     #[serde(default = "client")]
     pub port: String,
     /// The accepted statuses. Empty means any success status.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub statuses: Vec<Status>,
+    pub(crate) statuses: Vec<Status>,
 }
 
 fn client() -> String {

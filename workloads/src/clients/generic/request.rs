@@ -74,7 +74,7 @@ pub(super) fn sample(
 }
 
 impl<'a> Placeholders<'a> {
-    pub fn of_node(of_node: Lookup<'a>) -> Self {
+    pub(crate) fn of_node(of_node: Lookup<'a>) -> Self {
         Placeholders {
             own: Vec::new(),
             of_node,
@@ -82,7 +82,7 @@ impl<'a> Placeholders<'a> {
     }
 
     /// Adds the values of an invocation, and further ones.
-    pub fn with(
+    pub(crate) fn with(
         mut self,
         invocation: &'a Invocation,
         further: &'a [(&'a str, Value)],
@@ -108,7 +108,7 @@ impl<'a> Placeholders<'a> {
     }
 
     /// Builds an operation's request. Its own headers follow `headers`.
-    pub fn request(
+    pub(crate) fn request(
         &self,
         transport: Transport,
         operation: &Operation,

@@ -36,7 +36,6 @@ static ERROR_WORDS: LazyLock<Regex> = LazyLock::new(|| {
 
 /// What a response has turned out to mean.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub enum Meant<'a> {
     /// A write took effect.
     Written,
@@ -91,7 +90,7 @@ impl Response {
 
     /// Returns a narrow rule that gives this meaning to responses like this one. Whatever has a
     /// digit is taken to vary, as keys, values, terms and addresses do.
-    pub fn rule_for(&self, meant: Meant<'_>) -> Answer {
+    fn rule_for(&self, meant: Meant<'_>) -> Answer {
         let mut rule = Answer {
             status: self.status.clone(),
             ..Answer::default()

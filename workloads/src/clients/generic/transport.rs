@@ -32,7 +32,6 @@ use crate::clients::tls::Connector;
     strum::VariantArray,
 )]
 #[strum(serialize_all = "lowercase")]
-#[non_exhaustive]
 pub enum Transport {
     /// HTTP/1.1.
     #[default]
@@ -95,11 +94,11 @@ pub(super) enum Unanswered {
 }
 
 impl Unanswered {
-    pub fn late() -> Self {
+    pub(crate) fn late() -> Self {
         Unanswered::Lost(Error::failed("no answer in time"))
     }
 
-    pub fn into_error(self) -> Error {
+    pub(crate) fn into_error(self) -> Error {
         let (Self::NotSent(why) | Self::Lost(why) | Self::Mistaken(why)) = self;
         why
     }
@@ -115,7 +114,7 @@ pub(super) struct Caller {
 }
 
 impl Caller {
-    pub fn new(table: Arc<Table>, connector: &Connector, methods: &Methods) -> Self {
+    pub(crate) fn new(table: Arc<Table>, connector: &Connector, methods: &Methods) -> Self {
         Caller {
             table,
             http: Line::new(connector.clone()),
@@ -124,14 +123,14 @@ impl Caller {
         }
     }
 
-    pub fn close(&mut self) {
+    pub(crate) fn close(&mut self) {
         self.http.close();
         self.grpc.close();
         self.resp = None;
     }
 
     /// Sends the request once, and waits for the response until the deadline.
-    pub async fn call(
+    pub(crate) async fn call(
         &mut self,
         address: SocketAddr,
         request: &Request,

@@ -98,7 +98,7 @@ impl Line {
     }
 
     /// Returns a header of the last complete response.
-    pub fn header(&self, name: &str) -> Option<&str> {
+    pub(crate) fn header(&self, name: &str) -> Option<&str> {
         let value = self.connection.as_ref()?.headers.as_ref()?.get(name)?;
         value.to_str().ok()
     }
@@ -165,7 +165,7 @@ pub(super) struct Connection {
 
 impl Connection {
     /// Connects before the deadline, or fails with `Reply::NotSent`.
-    pub async fn open(
+    pub(crate) async fn open(
         connector: &Connector,
         address: SocketAddr,
         until: Instant,
@@ -212,7 +212,7 @@ impl Connection {
     }
 
     /// Sends a request and waits for the response headers.
-    pub async fn begin(&mut self, request: &Request) -> Result<Response<Incoming>, Reply> {
+    pub(crate) async fn begin(&mut self, request: &Request) -> Result<Response<Incoming>, Reply> {
         let message =
             message(&self.host, request).map_err(|error| Reply::NotSent(error.to_string()))?;
         let sent = self.sender.try_send_request(message).await;

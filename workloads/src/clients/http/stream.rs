@@ -13,7 +13,7 @@ use crate::clients::tls::Connector;
 
 /// A streaming response. Dropping it closes its connection.
 #[derive(Debug)]
-pub struct Stream {
+pub(crate) struct Stream {
     body: Incoming,
     /// Bytes received but not yet returned.
     buffer: BytesMut,
@@ -22,7 +22,7 @@ pub struct Stream {
 
 /// The result of waiting for a line.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Next {
+pub(crate) enum Next {
     /// A line, without its newline.
     Line(Bytes),
     /// No line arrived before the deadline. One may arrive later.
@@ -36,16 +36,7 @@ impl Stream {
     ///
     /// # Errors
     /// Returns the reply if it is anything but a response with status 200.
-    pub async fn open(
-        address: SocketAddr,
-        request: &Request,
-        until: Instant,
-    ) -> Result<Self, Reply> {
-        Stream::open_with(&Connector::default(), address, request, until).await
-    }
-
-    /// Like `open`, and connects with `connector`.
-    pub(crate) async fn open_with(
+    pub(crate) async fn open(
         connector: &Connector,
         address: SocketAddr,
         request: &Request,
@@ -67,7 +58,7 @@ impl Stream {
     }
 
     /// Waits for the next line until the deadline. Returns a buffered line even after it.
-    pub async fn next(&mut self, until: Instant) -> Next {
+    pub(crate) async fn next(&mut self, until: Instant) -> Next {
         loop {
             if let Some(end) = self.buffer.iter().position(|byte| *byte == b'\n') {
                 let mut line = self.buffer.split_to(end + 1);

@@ -183,7 +183,7 @@ impl Session {
     }
 
     /// Runs an autocommit statement and returns the number of rows changed.
-    pub async fn execute(
+    pub(crate) async fn execute(
         &mut self,
         statement: &str,
         parameters: Parameters<'_>,
@@ -195,7 +195,7 @@ impl Session {
     }
 
     /// Runs a read-only statement and returns its rows.
-    pub async fn query(
+    pub(crate) async fn query(
         &mut self,
         statement: &str,
         parameters: Parameters<'_>,
@@ -211,7 +211,7 @@ impl Session {
     }
 
     /// Runs a statement inside a transaction.
-    pub async fn execute_inside(
+    pub(crate) async fn execute_inside(
         &mut self,
         statement: &str,
         parameters: Parameters<'_>,
@@ -312,7 +312,7 @@ impl Refusal {
 
 impl RequestError {
     /// Classifies an error from a statement that commits.
-    pub fn at_commit(self) -> Effect {
+    fn at_commit(self) -> Effect {
         match self {
             RequestError::Lost(why) => Effect::Unknown(why),
             RequestError::Refused(refusal) => {
@@ -329,7 +329,7 @@ impl RequestError {
     }
 
     /// Classifies an error before the commit. Without `COMMIT`, nothing takes effect.
-    pub fn before_commit(self) -> Effect {
+    fn before_commit(self) -> Effect {
         match self {
             RequestError::Lost(why) => Effect::NotDone(format!("{why} (before the commit)")),
             RequestError::Refused(refusal) => Effect::NotDone(refusal.summary()),

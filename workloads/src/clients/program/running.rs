@@ -46,7 +46,7 @@ pub(super) enum RequestError {
 
 impl RequestError {
     /// Returns whether the request was definitely not sent.
-    pub fn is_unsent(&self) -> bool {
+    pub(crate) fn is_unsent(&self) -> bool {
         matches!(self, RequestError::NotStarted(_) | RequestError::Gone(_))
     }
 }
@@ -78,7 +78,7 @@ pub(super) struct Running {
 
 impl Running {
     /// Starts the program in the network namespace of the calling thread.
-    pub fn start(options: &ProgramOptions) -> Result<Self, RequestError> {
+    pub(crate) fn start(options: &ProgramOptions) -> Result<Self, RequestError> {
         let [program, arguments @ ..] = options.command.as_slice() else {
             return Err(RequestError::NotStarted("no command is given".to_owned()));
         };
@@ -114,7 +114,7 @@ impl Running {
     }
 
     /// Like `ask`, for `open`. A program that has to wait for a processor gets more time.
-    pub async fn open(
+    pub(crate) async fn open(
         &mut self,
         line: serde_json::Value,
         limit_ms: u64,
@@ -131,7 +131,7 @@ impl Running {
     }
 
     /// Sends a request with the next id, and waits up to `limit_ms` for the answer.
-    pub async fn ask<V: DeserializeOwned>(
+    pub(crate) async fn ask<V: DeserializeOwned>(
         &mut self,
         mut line: serde_json::Value,
         limit_ms: u64,
@@ -203,7 +203,7 @@ impl Running {
     }
 
     /// Sends `close` and waits briefly for the program to exit.
-    pub fn close(mut self) {
+    pub(crate) fn close(mut self) {
         #[cfg(unix)]
         let stdin = self.stdin.take().map(ChildStdin::into_owned_fd);
         #[cfg(windows)]
@@ -221,7 +221,7 @@ impl Running {
     }
 
     /// Returns the last non-empty line of its standard error.
-    pub fn last_stderr_line(&self) -> Option<String> {
+    pub(crate) fn last_stderr_line(&self) -> Option<String> {
         let mut log = File::open(self.log.as_ref()?).ok()?;
         let length = log.metadata().ok()?.len();
         let from = length.saturating_sub(STDERR_TAIL_BYTES_MAX);

@@ -41,7 +41,7 @@ enum Expected {
 impl Request {
     /// Builds the request for an invocation, or explains why it is invalid. With `stale`, a read
     /// uses the node's local state.
-    pub fn new(invocation: &Invocation, stale: bool) -> Result<Request> {
+    pub(crate) fn new(invocation: &Invocation, stale: bool) -> Result<Request> {
         let Invocation { f, key, value } = invocation;
         if &**f == "txn" {
             return Request::transaction(value);
@@ -97,7 +97,7 @@ impl Request {
     }
 
     /// Builds a request for a node's member list.
-    pub fn members() -> Request {
+    pub(crate) fn members() -> Request {
         Request {
             method: Method::GET,
             path: "/members".to_owned(),
@@ -107,7 +107,7 @@ impl Request {
     }
 
     /// Builds a request for a membership change.
-    pub fn change_members(change: &Json) -> Request {
+    pub(crate) fn change_members(change: &Json) -> Request {
         Request {
             method: Method::POST,
             body: change.to_string().into(),
@@ -116,7 +116,7 @@ impl Request {
     }
 
     /// Returns the HTTP message, with session headers if `session` is set.
-    pub fn message(&self, session: Option<Session>) -> http::Request {
+    pub(crate) fn message(&self, session: Option<Session>) -> http::Request {
         let mut headers = vec![("content-type".to_owned(), "application/json".to_owned())];
         if let Some(session) = session {
             headers.push(("session-id".to_owned(), session.id.to_string()));
@@ -131,7 +131,7 @@ impl Request {
     }
 
     /// Whether it changes nothing.
-    pub fn is_read(&self) -> bool {
+    pub(crate) fn is_read(&self) -> bool {
         match &self.expected {
             Expected::Steps(steps) => steps.iter().all(transactions::is_read),
             _ => self.method == Method::GET,
@@ -139,7 +139,7 @@ impl Request {
     }
 
     /// Returns whether `result` indicates an aborted transaction.
-    pub fn is_aborted(&self, result: &Value) -> bool {
+    pub(crate) fn is_aborted(&self, result: &Value) -> bool {
         matches!(self.expected, Expected::Steps(_)) && result.is_nil()
     }
 }

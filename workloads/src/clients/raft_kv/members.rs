@@ -28,9 +28,9 @@ const MEMBERS_TIMEOUT_MS: u64 = 300;
 #[error("no members from {address}: {why}")]
 pub struct MembersError {
     /// The node asked.
-    pub address: SocketAddr,
+    pub(crate) address: SocketAddr,
     /// The reason.
-    pub why: String,
+    pub(crate) why: String,
 }
 
 /// The outcome of a membership change.

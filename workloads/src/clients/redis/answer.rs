@@ -77,7 +77,7 @@ impl Request {
     ///
     /// # Errors
     /// Fails if the operation is unsupported or malformed.
-    pub fn new(
+    pub(crate) fn new(
         data: Data,
         invocation: &Invocation,
         mark: &str,
@@ -143,7 +143,7 @@ impl Request {
     }
 
     /// Whether it changes nothing.
-    pub fn is_read(&self) -> bool {
+    pub(crate) fn is_read(&self) -> bool {
         matches!(
             self.parts.first().map(String::as_str),
             Some("GET" | "SMEMBERS" | "LRANGE")
@@ -151,7 +151,7 @@ impl Request {
     }
 
     /// Classifies a response.
-    pub fn classify(&self, answer: &Resp) -> Effect {
+    pub(crate) fn classify(&self, answer: &Resp) -> Effect {
         if let Resp::Error(error) = answer {
             return refused(error);
         }

@@ -11,7 +11,7 @@ use super::table::Syntax;
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-pub enum Isolation {
+pub(crate) enum Isolation {
     /// `SERIALIZABLE`.
     #[default]
     Serializable,
@@ -45,7 +45,7 @@ impl Isolation {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-pub enum Promise {
+pub(crate) enum Promise {
     /// Serializable, in an order that agrees with real time.
     StrictSerializable,
     /// Equal to some serial order.
@@ -60,7 +60,7 @@ pub enum Promise {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-pub struct Dialect {
+pub(crate) struct Dialect {
     /// Statements to run at the start of every session.
     pub session: Vec<String>,
     /// Whether every node accepts writes, not only a primary.

@@ -25,7 +25,7 @@ pub(crate) enum Routing {
 }
 
 impl Routing {
-    pub fn new(any_node_writes: bool, read_replicas: bool) -> Self {
+    pub(crate) fn new(any_node_writes: bool, read_replicas: bool) -> Self {
         match (any_node_writes, read_replicas) {
             (true, _) => Routing::AnyNode,
             (false, true) => Routing::ReadsAtHome,
@@ -50,7 +50,7 @@ pub(crate) struct Pool<S> {
 }
 
 impl<S: Session> Pool<S> {
-    pub fn new(route: Route, routing: Routing, data: Data, script: Script) -> Self {
+    pub(crate) fn new(route: Route, routing: Routing, data: Data, script: Script) -> Self {
         Pool {
             sessions: route.nodes().iter().map(|_| None).collect(),
             route,
@@ -64,12 +64,12 @@ impl<S: Session> Pool<S> {
     }
 
     /// Closes all sessions.
-    pub fn clear(&mut self) {
+    pub(crate) fn clear(&mut self) {
         self.sessions.fill_with(|| None);
     }
 
     /// Performs one operation on one node.
-    pub async fn operate(
+    pub(crate) async fn operate(
         &mut self,
         options: &S::Options,
         timeout_ms: u64,

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
-pub struct Shape {
+pub(crate) struct Shape {
     /// How a list is stored.
     pub lists: Lists,
     /// The type of the key column.
@@ -41,7 +41,7 @@ impl Default for Shape {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-pub enum Lists {
+pub(crate) enum Lists {
     /// A comma-separated string, extended by concatenation.
     #[default]
     Text,
@@ -55,7 +55,7 @@ pub enum Lists {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-pub enum Ids {
+pub(crate) enum Ids {
     /// The key itself.
     #[default]
     Text,
@@ -67,7 +67,7 @@ pub enum Ids {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-pub enum ReadBy {
+pub(crate) enum ReadBy {
     /// By the primary key.
     #[default]
     PrimaryKey,
@@ -81,7 +81,7 @@ pub enum ReadBy {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
-pub enum Upsert {
+pub(crate) enum Upsert {
     /// By one statement: `INSERT … ON CONFLICT DO UPDATE`, in MySQL `ON DUPLICATE KEY UPDATE`.
     #[default]
     OnConflict,

@@ -25,7 +25,7 @@ pub(crate) enum Id<'a> {
 impl<'a> Id<'a> {
     /// Returns the id of a key. Workloads name keys `kSLOT-GENERATION`. A key that would need
     /// escaping has no id.
-    pub fn of(ids: Ids, key: &'a str) -> Option<Self> {
+    pub(crate) fn of(ids: Ids, key: &'a str) -> Option<Self> {
         match ids {
             Ids::Text => {
                 let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-';
@@ -41,7 +41,7 @@ impl<'a> Id<'a> {
     }
 
     /// Substitutes this id for `$1` and the written number for `$2`.
-    pub fn fill(self, statement: &str, written: Option<i64>) -> String {
+    pub(crate) fn fill(self, statement: &str, written: Option<i64>) -> String {
         let statement = statement.replace("$1", &self.to_string());
         match written {
             Some(number) => statement.replace("$2", &number.to_string()),
@@ -73,7 +73,7 @@ pub(crate) struct Table {
 
 impl Table {
     /// Builds the statements of table `number`, for lists or registers.
-    pub fn new(syntax: Syntax, shape: &Shape, data: Data, number: u8) -> Self {
+    pub(crate) fn new(syntax: Syntax, shape: &Shape, data: Data, number: u8) -> Self {
         let lists = (data == Data::Lists).then_some(shape.lists);
         let name = match lists {
             Some(_) => format!("ww_lists{number}"),

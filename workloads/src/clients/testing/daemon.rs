@@ -16,7 +16,7 @@ const READY_TIMEOUT_S: u64 = 60;
 const FOLDERS: [&str; 4] = ["/usr/bin", "/usr/sbin", "/usr/local/bin", "/sbin"];
 
 /// Finds a program. If it is missing, reports a skip.
-pub fn program(name: &str, package: &str) -> Option<PathBuf> {
+pub(crate) fn program(name: &str, package: &str) -> Option<PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let found = std::env::split_paths(&path)
         .chain(FOLDERS.map(PathBuf::from))
@@ -30,20 +30,20 @@ pub fn program(name: &str, package: &str) -> Option<PathBuf> {
 }
 
 /// Ports that were free a moment ago.
-pub fn free_ports<const N: usize>() -> [u16; N] {
+pub(crate) fn free_ports<const N: usize>() -> [u16; N] {
     let listeners = [(); N].map(|()| TcpListener::bind("127.0.0.1:0").expect("a free port"));
     listeners.map(|listener| listener.local_addr().expect("it is bound").port())
 }
 
 /// A server in a temporary folder. Dropping it kills the server and removes the folder.
-pub struct Daemon {
+pub(crate) struct Daemon {
     child: Child,
     folder: TempDir,
 }
 
 impl Daemon {
     /// Starts a program. `arguments` receives the temporary folder.
-    pub fn start(program: &Path, arguments: impl FnOnce(&Path) -> Vec<String>) -> Daemon {
+    pub(crate) fn start(program: &Path, arguments: impl FnOnce(&Path) -> Vec<String>) -> Daemon {
         let folder = tempfile::tempdir().expect("a folder");
         let log = File::create(folder.path().join("log")).expect("a log");
         let errors = log.try_clone().expect("the same log");
@@ -59,7 +59,7 @@ impl Daemon {
     }
 
     /// Waits until `ready` returns true. Panics with the server's log on timeout.
-    pub async fn until(&self, mut ready: impl AsyncFnMut() -> bool) {
+    pub(crate) async fn until(&self, mut ready: impl AsyncFnMut() -> bool) {
         let end = Instant::now() + Duration::from_secs(READY_TIMEOUT_S);
         while !ready().await {
             if Instant::now() > end {

@@ -6,7 +6,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinHandle;
 
-pub struct Proxy {
+pub(crate) struct Proxy {
     pub address: SocketAddr,
     task: JoinHandle<()>,
 }
@@ -14,7 +14,7 @@ pub struct Proxy {
 impl Proxy {
     /// Forwards traffic until a client sends `text` outside of table creation, then closes that
     /// client's connection. `reaches` says whether the text is still delivered to the server.
-    pub async fn start(server: SocketAddr, text: &str, reaches: bool) -> Proxy {
+    pub(crate) async fn start(server: SocketAddr, text: &str, reaches: bool) -> Proxy {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
         let address = listener.local_addr().expect("it is bound");
         let text = text.to_owned();

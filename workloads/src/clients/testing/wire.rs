@@ -11,7 +11,7 @@ use tokio::task::JoinHandle;
 /// The server's reaction to the next request. Each read counts as one request, because clients send
 /// a request in one write and wait for its response.
 #[derive(Debug, Clone)]
-pub enum Step {
+pub(crate) enum Step {
     /// Writes these bytes.
     Reply(Vec<u8>),
     /// Writes these bytes and closes the connection.
@@ -23,12 +23,12 @@ pub enum Step {
 }
 
 /// Writes this text.
-pub fn reply(text: &str) -> Step {
+pub(crate) fn reply(text: &str) -> Step {
     Step::Reply(text.as_bytes().to_vec())
 }
 
 /// The server. It stops when dropped.
-pub struct Server {
+pub(crate) struct Server {
     pub address: SocketAddr,
     seen: Arc<Mutex<Seen>>,
     task: JoinHandle<()>,
@@ -42,7 +42,7 @@ struct Seen {
 
 impl Server {
     /// Starts a server that repeats the last step of its script for ever.
-    pub async fn start(script: impl IntoIterator<Item = Step>) -> Server {
+    pub(crate) async fn start(script: impl IntoIterator<Item = Step>) -> Server {
         let listener = TcpListener::bind("127.0.0.1:0")
             .await
             .expect("a free loopback port");
@@ -67,12 +67,12 @@ impl Server {
     }
 
     /// The requests read so far.
-    pub fn requests(&self) -> Vec<Vec<u8>> {
+    pub(crate) fn requests(&self) -> Vec<Vec<u8>> {
         locked(&self.seen).requests.clone()
     }
 
     /// The connections accepted so far.
-    pub fn connections(&self) -> usize {
+    pub(crate) fn connections(&self) -> usize {
         locked(&self.seen).connections
     }
 }

@@ -10,7 +10,6 @@ const FAILED: &str = "failed to make a certificate";
 
 /// A certificate and its key, in PEM.
 #[derive(Clone)]
-#[non_exhaustive]
 pub struct Identity {
     /// The certificate, and then those of any intermediate authorities.
     pub certificate: String,
@@ -27,7 +26,6 @@ impl Identity {
 
 /// An authority for one run.
 #[derive(Clone)]
-#[non_exhaustive]
 pub struct Authority {
     /// Its own certificate and key.
     pub own: Identity,

@@ -8,33 +8,33 @@ use basics::{Error, Result};
 pub(super) struct Writer(Vec<u8>);
 
 impl Writer {
-    pub fn bool(mut self, truth: bool) -> Self {
+    pub(crate) fn bool(mut self, truth: bool) -> Self {
         self.0.push(truth.into());
         self
     }
 
-    pub fn int(mut self, number: i32) -> Self {
+    pub(crate) fn int(mut self, number: i32) -> Self {
         self.0.extend_from_slice(&number.to_be_bytes());
         self
     }
 
-    pub fn long(mut self, number: i64) -> Self {
+    pub(crate) fn long(mut self, number: i64) -> Self {
         self.0.extend_from_slice(&number.to_be_bytes());
         self
     }
 
-    pub fn buffer(mut self, bytes: &[u8]) -> Self {
+    pub(crate) fn buffer(mut self, bytes: &[u8]) -> Self {
         self = self.int(i32::try_from(bytes.len()).unwrap_or(i32::MAX));
         self.0.extend_from_slice(bytes);
         self
     }
 
-    pub fn text(self, text: &str) -> Self {
+    pub(crate) fn text(self, text: &str) -> Self {
         self.buffer(text.as_bytes())
     }
 
     /// Returns the message with its length prefix.
-    pub fn frame(self) -> Vec<u8> {
+    pub(crate) fn frame(self) -> Vec<u8> {
         Writer::default().buffer(&self.0).0
     }
 }
@@ -50,23 +50,23 @@ impl<'a> Reader<'a> {
         Some(taken)
     }
 
-    pub fn int(&mut self) -> Option<i32> {
+    pub(crate) fn int(&mut self) -> Option<i32> {
         self.take(4)?.try_into().ok().map(i32::from_be_bytes)
     }
 
-    pub fn long(&mut self) -> Option<i64> {
+    pub(crate) fn long(&mut self) -> Option<i64> {
         self.take(8)?.try_into().ok().map(i64::from_be_bytes)
     }
 
     /// Reads a buffer. A null buffer (length -1) is returned as empty.
-    pub fn buffer(&mut self) -> Option<&'a [u8]> {
+    pub(crate) fn buffer(&mut self) -> Option<&'a [u8]> {
         match self.int()? {
             -1 => Some(&[]),
             length => self.take(usize::try_from(length).ok()?),
         }
     }
 
-    pub fn text(&mut self) -> Option<&'a str> {
+    pub(crate) fn text(&mut self) -> Option<&'a str> {
         std::str::from_utf8(self.buffer()?).ok()
     }
 }

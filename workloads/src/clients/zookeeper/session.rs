@@ -125,7 +125,7 @@ pub(super) struct Reply {
 
 impl Session {
     /// Creates a session with this timeout. The first request establishes it.
-    pub fn new(timeout_ms: i32) -> Self {
+    pub(crate) fn new(timeout_ms: i32) -> Self {
         Session {
             connector: Connector::default(),
             login: None,
@@ -141,7 +141,7 @@ impl Session {
     }
 
     /// Forgets the session. The next request establishes another.
-    pub fn end(&mut self) {
+    pub(crate) fn end(&mut self) {
         *self = Session {
             connector: self.connector.clone(),
             login: self.login.take(),
@@ -150,24 +150,24 @@ impl Session {
     }
 
     /// Returns the session id, or 0 before the session is established.
-    pub fn id(&self) -> i64 {
+    pub(crate) fn id(&self) -> i64 {
         self.id
     }
 
     /// Returns whether a ping is due.
-    pub fn needs_ping(&self) -> bool {
+    pub(crate) fn needs_ping(&self) -> bool {
         self.answered.elapsed() >= self.ping_every
     }
 
     /// Whether it is on a connection that is still open.
     #[cfg(test)]
-    pub fn is_connected(&mut self) -> bool {
+    pub(crate) fn is_connected(&mut self) -> bool {
         self.wire.as_mut().is_some_and(Wire::is_idle)
     }
 
     /// Sends a request once and waits for the response. The connection is reused only after a
     /// complete response.
-    pub async fn ask(
+    pub(crate) async fn ask(
         &mut self,
         address: SocketAddr,
         kind: Kind,

@@ -28,7 +28,7 @@ pub(super) struct Judge<'j, 'a> {
 
 impl Judge<'_, '_> {
     /// Checks the longest read of a key and adds its places. Returns whether it defines an order.
-    pub fn order(&mut self, key: u32, order: List<'_>, by: u32) -> bool {
+    pub(crate) fn order(&mut self, key: u32, order: List<'_>, by: u32) -> bool {
         let initial = self.initial.list(self.txns.keys()[key as usize]);
         let mut in_order = true;
         let mut aborted = None;
@@ -96,7 +96,7 @@ impl Judge<'_, '_> {
     }
 
     /// Checks a read against the longest, whose places begin at `start`. Returns true for a prefix.
-    pub fn read(
+    pub(crate) fn read(
         &mut self,
         txn: u32,
         found: &Found<'_, '_>,

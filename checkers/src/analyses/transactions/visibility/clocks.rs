@@ -41,7 +41,7 @@ pub(super) struct Clocks<'c> {
 
 impl<'c> Clocks<'c> {
     /// Returns `None` if clocks do not apply, or would be slow.
-    pub fn new(facts: &'c Facts<'c>, sight: Sight) -> Option<Self> {
+    pub(crate) fn new(facts: &'c Facts<'c>, sight: Sight) -> Option<Self> {
         let is_causal = sight.through == Through::Sessions && sight.is_transitive;
         if !is_causal || facts.objects != Objects::Registers {
             return None;
@@ -68,7 +68,7 @@ impl<'c> Clocks<'c> {
 
     /// Visits each read with the writers that must precede its source, and that do not already in
     /// `view`, which has no cycle. Stops when `visit` returns false.
-    pub fn run(
+    pub(crate) fn run(
         &self,
         view: &View<'_>,
         budget: &Budget,

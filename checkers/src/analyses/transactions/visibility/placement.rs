@@ -19,7 +19,12 @@ pub(super) struct Placement<'p> {
 }
 
 impl<'p> Placement<'p> {
-    pub fn new(facts: &Facts<'_>, through: Through, positions: &'p [u32], slack: u32) -> Self {
+    pub(crate) fn new(
+        facts: &Facts<'_>,
+        through: Through,
+        positions: &'p [u32],
+        slack: u32,
+    ) -> Self {
         let (keys, placed) = (facts.txns.keys().len(), |txn| {
             (positions[txn as usize], txn)
         });
@@ -46,12 +51,12 @@ impl<'p> Placement<'p> {
         }
     }
 
-    pub fn position(&self, txn: u32) -> u32 {
+    pub(crate) fn position(&self, txn: u32) -> u32 {
         self.positions[txn as usize]
     }
 
     /// Returns the position of the first write that matters to a read, or [`NEVER`].
-    pub fn horizon(&self, read: &ObservedRead) -> u32 {
+    pub(crate) fn horizon(&self, read: &ObservedRead) -> u32 {
         let first = match read.source {
             NEVER => 0,
             source => (self.position(source) + 1).saturating_sub(self.slack),
@@ -62,12 +67,17 @@ impl<'p> Placement<'p> {
     }
 
     /// Returns the writers of a key from position `first` on that precede `txn`.
-    pub fn writers(&self, key: u32, first: u32, txn: u32) -> impl DoubleEndedIterator<Item = u32> {
+    pub(crate) fn writers(
+        &self,
+        key: u32,
+        first: u32,
+        txn: u32,
+    ) -> impl DoubleEndedIterator<Item = u32> {
         between(self.writers.get(key), first, self.position(txn))
     }
 
     /// Returns the readers of a key from position `first` on that precede `txn`.
-    pub fn readers(&self, key: u32, first: u32, txn: u32) -> impl Iterator<Item = u32> {
+    pub(crate) fn readers(&self, key: u32, first: u32, txn: u32) -> impl Iterator<Item = u32> {
         between(self.readers.get(key), first, self.position(txn))
     }
 }

@@ -40,7 +40,11 @@ pub(super) struct Walk<'w> {
 }
 
 impl<'w> Walk<'w> {
-    pub fn new(facts: &'w Facts<'w>, sight: Sight, placement: Option<&'w Placement<'w>>) -> Self {
+    pub(crate) fn new(
+        facts: &'w Facts<'w>,
+        sight: Sight,
+        placement: Option<&'w Placement<'w>>,
+    ) -> Self {
         Walk {
             facts,
             sight,
@@ -58,7 +62,7 @@ impl<'w> Walk<'w> {
     }
 
     /// Visits each read that must see a writer other than its source.
-    pub fn run(mut self, budget: &Budget, visit: &mut Visit<'_>) -> Result<(), Exhausted> {
+    pub(crate) fn run(mut self, budget: &Budget, visit: &mut Visit<'_>) -> Result<(), Exhausted> {
         let facts = self.facts;
         if self.sight.through != Through::Sessions || !self.sight.is_transitive {
             for txn in facts.txns.acknowledged() {
@@ -78,7 +82,7 @@ impl<'w> Walk<'w> {
     }
 
     /// Returns the dependencies that lead from a visible transaction to the observer.
-    pub fn path(&self, from: u32) -> Vec<Link> {
+    pub(crate) fn path(&self, from: u32) -> Vec<Link> {
         let mut links = self.links.iter().rev().copied();
         let first = links.find(|link| link.from == from);
         successors(first, |last| links.find(|link| link.from == last.to)).collect()

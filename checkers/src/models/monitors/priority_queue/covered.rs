@@ -12,7 +12,7 @@ pub(super) struct Covered {
 }
 
 impl Covered {
-    pub fn none(gaps: usize) -> Self {
+    pub(crate) fn none(gaps: usize) -> Self {
         Covered {
             next: (0..=gaps as u32).collect(),
             by: vec![None; gaps],
@@ -20,12 +20,12 @@ impl Covered {
     }
 
     /// Returns the number of gaps.
-    pub fn gaps(&self) -> u64 {
+    pub(crate) fn gaps(&self) -> u64 {
         self.by.len() as u64
     }
 
     /// Returns the first free gap at or after `gap`, or [`NEVER`] if there is none.
-    pub fn free(&mut self, gap: u64) -> u64 {
+    pub(crate) fn free(&mut self, gap: u64) -> u64 {
         let mut gap = gap as usize;
         while self.next[gap] as usize != gap {
             self.next[gap] = self.next[self.next[gap] as usize];
@@ -39,7 +39,7 @@ impl Covered {
     }
 
     /// Covers the gaps `begins..ends` with the cover ID `by`.
-    pub fn cover(&mut self, begins: u64, ends: u64, by: usize) {
+    pub(crate) fn cover(&mut self, begins: u64, ends: u64, by: usize) {
         let mut gap = self.free(begins);
         while gap < ends {
             self.by[gap as usize] = Some(by as u32);
@@ -49,7 +49,7 @@ impl Covered {
     }
 
     /// Returns the ID of the gap's first cover, or `None` if the gap is free.
-    pub fn by(&self, gap: u64) -> Option<usize> {
+    pub(crate) fn by(&self, gap: u64) -> Option<usize> {
         self.by[gap as usize].map(|by| by as usize)
     }
 }

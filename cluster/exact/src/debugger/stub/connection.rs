@@ -20,7 +20,7 @@ pub(super) struct Connection {
 }
 
 impl Connection {
-    pub fn new(socket: File) -> Self {
+    pub(crate) fn new(socket: File) -> Self {
         Connection {
             socket: Rc::new(socket),
             input: VecDeque::new(),
@@ -29,18 +29,18 @@ impl Connection {
     }
 
     /// Returns a function that tells whether gdb has sent more, or has hung up.
-    pub fn input_probe(&self) -> impl Fn() -> bool + use<> {
+    pub(crate) fn input_probe(&self) -> impl Fn() -> bool + use<> {
         let socket = Rc::clone(&self.socket);
         move || has_input(&socket, 0)
     }
 
     /// `gdbstub` leaves `vKill` unanswered, which gdb reports as an error.
-    pub fn confirm_kill(&mut self) {
+    pub(crate) fn confirm_kill(&mut self) {
         let _ = (&*self.socket).write_all(b"$OK#9a");
     }
 
     /// Returns `None` once gdb has hung up, or the command is to end.
-    pub fn read(&mut self, replays: &dyn Replays) -> Option<u8> {
+    pub(crate) fn read(&mut self, replays: &dyn Replays) -> Option<u8> {
         if self.input.is_empty() {
             while !has_input(&self.socket, POLL_MS) {
                 if replays.is_cancelled() {

@@ -21,7 +21,7 @@ const IOCB_FLAG_RESFD: u64 = 1;
 const EVENT_BYTES: u64 = 32;
 
 /// The events of a process that it has not taken, by context.
-pub type Contexts = BTreeMap<u64, VecDeque<[u64; 4]>>;
+pub(crate) type Contexts = BTreeMap<u64, VecDeque<[u64; 4]>>;
 
 /// Returns the address and the words of the first request that a call submits.
 fn request(call: &Call) -> nix::Result<(u64, [u64; 8])> {

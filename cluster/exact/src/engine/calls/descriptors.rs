@@ -19,7 +19,7 @@ use crate::engine::net::SocketId;
 use crate::engine::threads::On;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Kind {
+pub(crate) enum Kind {
     /// It never blocks. The supervisor must not touch it, since a FUSE disk would have to answer.
     File,
     /// A file of `/proc`. The kernel repeats some writes to those until a lock is free.
@@ -37,7 +37,7 @@ pub enum Kind {
     Other,
 }
 
-pub struct Descriptor {
+pub(crate) struct Descriptor {
     kind: Kind,
     /// The supervisor's copy, once it has needed one.
     copy: Option<Rc<OwnedFd>>,

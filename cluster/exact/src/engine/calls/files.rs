@@ -21,7 +21,7 @@ const ENTRY_LENGTH: usize = 16;
 const ENTRY_NAME: usize = 19;
 
 /// Numbers files in the order in which programs look at them.
-pub struct Inodes {
+pub(crate) struct Inodes {
     /// For each type, by device and real number. File systems differ in when they use a number
     /// again, and that should not shift the numbers of folders.
     numbers: BTreeMap<u32, BTreeMap<[u64; 2], u64>>,
@@ -30,7 +30,7 @@ pub struct Inodes {
 }
 
 impl Inodes {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let began = SystemTime::now()
             .duration_since(UNIX_EPOCH)
             .unwrap_or_default();

@@ -9,7 +9,7 @@ use crate::engine::World;
 use crate::engine::kernel::Tracee;
 use crate::engine::threads::{On, State, Thread};
 
-pub struct Waiter {
+pub(crate) struct Waiter {
     address: u64,
     expected: i32,
     is_shared: bool,

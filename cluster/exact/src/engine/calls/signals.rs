@@ -33,7 +33,7 @@ pub(super) fn restart() -> Handled {
 }
 
 /// Returns the signal that a call sends, if it sends one.
-pub fn sent_by(call: &Call) -> Option<i32> {
+pub(crate) fn sent_by(call: &Call) -> Option<i32> {
     match Sysno::new(call.number as usize)? {
         Sysno::tgkill | Sysno::rt_tgsigqueueinfo => Some(call.int(2)),
         Sysno::kill | Sysno::tkill | Sysno::rt_sigqueueinfo | Sysno::pidfd_send_signal => {

@@ -23,7 +23,7 @@ const TICK_NS: u64 = 10_000_000;
 
 /// When a call stops waiting, by its host's clocks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Timeout {
+pub(crate) enum Timeout {
     Never,
     /// So many nanoseconds after its beginning.
     After(u64),
@@ -38,7 +38,7 @@ pub(super) enum Unit {
 }
 
 impl Unit {
-    pub fn parse(self, [seconds, part]: [u64; 2]) -> nix::Result<u64> {
+    pub(crate) fn parse(self, [seconds, part]: [u64; 2]) -> nix::Result<u64> {
         if seconds.cast_signed() < 0 || part >= NS_PER_S / self as u64 {
             return Err(Errno::EINVAL);
         }
@@ -46,12 +46,17 @@ impl Unit {
         Ok(seconds.min(1 << 32) * NS_PER_S + part * self as u64)
     }
 
-    pub fn words(self, ns: u64) -> [u64; 2] {
+    pub(crate) fn words(self, ns: u64) -> [u64; 2] {
         [ns / NS_PER_S, ns % NS_PER_S / self as u64]
     }
 
     /// Reads the timeout that an argument points to. It is a time on this clock, or a duration.
-    pub fn timeout(self, call: &Call, index: usize, at: Option<Clock>) -> nix::Result<Timeout> {
+    pub(crate) fn timeout(
+        self,
+        call: &Call,
+        index: usize,
+        at: Option<Clock>,
+    ) -> nix::Result<Timeout> {
         if call.args[index] == 0 {
             return Ok(Timeout::Never);
         }

@@ -22,13 +22,13 @@ const INTERVAL_NS_MIN: u64 = 100_000;
 
 /// The timers of all processes. They count true time.
 #[derive(Default)]
-pub struct Timers {
+pub(crate) struct Timers {
     all: BTreeMap<(Tracee, Name), Timer>,
     made: i32,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Name {
+pub(crate) enum Name {
     /// Of setitimer(2), by its kind.
     Interval(i32),
     /// Of timer_create(2).
@@ -52,11 +52,11 @@ enum Action {
 }
 
 impl Name {
-    pub fn survives_exec(self) -> bool {
+    pub(crate) fn survives_exec(self) -> bool {
         matches!(self, Name::Interval(_))
     }
 
-    pub fn descriptor(self) -> Option<i32> {
+    pub(crate) fn descriptor(self) -> Option<i32> {
         match self {
             Name::Descriptor(fd) => Some(fd),
             _ => None,
@@ -65,11 +65,11 @@ impl Name {
 }
 
 impl Timers {
-    pub fn next_ns(&self) -> Option<u64> {
+    pub(crate) fn next_ns(&self) -> Option<u64> {
         self.all.values().filter_map(|it| it.at_ns).min()
     }
 
-    pub fn forget(&mut self, process: Tracee, is_gone: impl Fn(Name) -> bool) {
+    pub(crate) fn forget(&mut self, process: Tracee, is_gone: impl Fn(Name) -> bool) {
         (self.all).retain(|(owner, name), _| *owner != process || !is_gone(*name));
     }
 

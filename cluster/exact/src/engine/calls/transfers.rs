@@ -107,7 +107,7 @@ impl Transfer {
     }
 
     /// Reads at most `limit` bytes, after the first `skip`.
-    pub fn gather(&self, mut skip: usize, limit: usize) -> nix::Result<Vec<u8>> {
+    pub(crate) fn gather(&self, mut skip: usize, limit: usize) -> nix::Result<Vec<u8>> {
         let mut bytes = Vec::new();
         for (address, length) in &self.buffers {
             let (begin, had) = (skip.min(*length), bytes.len());
@@ -138,7 +138,7 @@ impl Transfer {
     }
 
     /// Returns the control messages of a write.
-    pub fn controls(&self) -> nix::Result<Vec<u8>> {
+    pub(crate) fn controls(&self) -> nix::Result<Vec<u8>> {
         if self.header == 0 {
             return Ok(Vec::new());
         }
@@ -147,7 +147,7 @@ impl Transfer {
     }
 
     /// Hands a datagram and its control messages over, as much of them as fits.
-    pub fn deliver(&self, datagram: &Datagram, controls: &[Vec<u8>]) -> Handled {
+    pub(crate) fn deliver(&self, datagram: &Datagram, controls: &[Vec<u8>]) -> Handled {
         let (taken, length) = (self.scatter(0, &datagram.bytes)?, datagram.bytes.len());
         write_address(
             self.thread,
@@ -182,7 +182,7 @@ impl Transfer {
     }
 
     /// Ends a read from TCP, which tells no sender.
-    pub fn end_without_sender(&self, bytes: usize) -> Handled {
+    pub(crate) fn end_without_sender(&self, bytes: usize) -> Handled {
         if self.address != 0 {
             self.thread.write(self.address_length, &[0; 4])?;
         }
@@ -190,7 +190,7 @@ impl Transfer {
         self.end(bytes)
     }
 
-    pub fn end(&self, bytes: usize) -> Handled {
+    pub(crate) fn end(&self, bytes: usize) -> Handled {
         if self.is_batch {
             self.thread
                 .write(self.header + MESSAGE_LENGTH, &(bytes as u32).to_ne_bytes())?;

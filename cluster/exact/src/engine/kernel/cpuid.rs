@@ -6,7 +6,7 @@ use std::arch::x86_64::__cpuid_count;
 use nix::sys::signal::{SaFlags, SigAction, SigHandler, SigSet, Signal, sigaction};
 
 /// From asm/prctl.h. With the argument 0 it makes `cpuid` fault, if the processor and the kernel can.
-pub const ARCH_SET_CPUID: u64 = 0x1012;
+pub(crate) const ARCH_SET_CPUID: u64 = 0x1012;
 
 fn allow(is_allowed: bool) {
     // SAFETY: takes numbers only.
@@ -29,7 +29,7 @@ fn forbid() {
 }
 
 /// Returns the processor's `eax`, `ebx`, `ecx` and `edx`. From then on `cpuid` faults here.
-pub fn ask(leaf: u32, subleaf: u32) -> [u32; 4] {
+pub(crate) fn ask(leaf: u32, subleaf: u32) -> [u32; 4] {
     allow(true);
     let answer = __cpuid_count(leaf, subleaf);
     forbid();

@@ -40,7 +40,7 @@ const VARIABLES: [(&str, &str); 6] = [
 ];
 
 /// Moves this process to its processor, and mounts the folders that programs see.
-pub fn prepare(settings: &Settings) -> io::Result<()> {
+pub(crate) fn prepare(settings: &Settings) -> io::Result<()> {
     if let Some(processor) = settings.processor {
         let mut one = CpuSet::new();
         one.set(processor)?;
@@ -70,7 +70,11 @@ pub fn prepare(settings: &Settings) -> io::Result<()> {
 }
 
 /// Starts the first program, which runs up to its first stop. This process must have one thread.
-pub fn launch(settings: &Settings, mut program: Command, filter: BpfProgram) -> io::Result<Tracee> {
+pub(crate) fn launch(
+    settings: &Settings,
+    mut program: Command,
+    filter: BpfProgram,
+) -> io::Result<Tracee> {
     program
         .env_clear()
         .envs(VARIABLES)

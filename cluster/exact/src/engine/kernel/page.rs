@@ -11,17 +11,17 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use nix::errno::Errno;
 
 /// Where programs have the two pages: below where any of them is loaded.
-pub const ADDRESS: u64 = 0x10_0000;
+pub(crate) const ADDRESS: u64 = 0x10_0000;
 const PAGE_BYTES: u64 = 4096;
-pub const BYTES: u64 = 2 * PAGE_BYTES;
+pub(crate) const BYTES: u64 = 2 * PAGE_BYTES;
 
 /// Room after the numbers, for an argument that the supervisor puts into a call.
-pub const SCRATCH: u64 = ADDRESS + PAGE_BYTES + 64;
+pub(crate) const SCRATCH: u64 = ADDRESS + PAGE_BYTES + 64;
 
 /// The offsets of the functions.
-pub const CLOCK_GETTIME: u64 = 0;
-pub const GETTIMEOFDAY: u64 = 128;
-pub const TIME: u64 = 256;
+pub(crate) const CLOCK_GETTIME: u64 = 0;
+pub(crate) const GETTIMEOFDAY: u64 = 128;
+pub(crate) const TIME: u64 = 256;
 const CODE_BYTES: usize = 384;
 
 /// Further reads within one step are system calls, so that a loop that watches the clock yields.
@@ -111,11 +111,11 @@ unsafe extern "C" {
 }
 
 /// The supervisor's view of one pair of pages.
-pub struct Page(&'static [AtomicU64; 5]);
+pub(crate) struct Page(&'static [AtomicU64; 5]);
 
 impl Page {
     /// Makes the file that programs map.
-    pub fn create(path: &str) -> io::Result<Self> {
+    pub(crate) fn create(path: &str) -> io::Result<Self> {
         let file = File::create_new(path)?;
         fs::set_permissions(path, Permissions::from_mode(0o666))?;
         file.set_len(BYTES)?;
@@ -132,13 +132,13 @@ impl Page {
     }
 
     /// Sets the time of day and the uptime, each with what a read adds.
-    pub fn set(&self, clocks: [[u64; 2]; 2]) {
+    pub(crate) fn set(&self, clocks: [[u64; 2]; 2]) {
         let numbers = [0].iter().chain(clocks.as_flattened());
         (self.0.iter().zip(numbers)).for_each(|(it, number)| it.store(*number, Ordering::Relaxed));
     }
 
     /// Returns how often a clock was read since then.
-    pub fn reads(&self) -> u64 {
+    pub(crate) fn reads(&self) -> u64 {
         self.0[0].load(Ordering::Relaxed).min(READS_MAX)
     }
 }

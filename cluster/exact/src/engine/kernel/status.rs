@@ -13,7 +13,7 @@ use super::Tracee;
 
 /// From `/proc/ID/status`. Signal n is bit n - 1.
 #[derive(Debug)]
-pub struct Status {
+pub(crate) struct Status {
     pub process: Tracee,
     /// Its IDs, from the supervisor's PID namespace to its own.
     pub ids: Vec<i32>,
@@ -26,7 +26,7 @@ pub struct Status {
 
 /// What a thread does that is not stopped.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Activity {
+pub(crate) enum Activity {
     /// It runs, or wants to.
     Busy,
     /// It waits for the answer of a FUSE disk.
@@ -48,21 +48,21 @@ impl Tracee {
     }
 
     /// Reads a link in its folder. Returns nothing if there is none.
-    pub fn link(self, file: &str) -> String {
+    pub(crate) fn link(self, file: &str) -> String {
         let target = fs::read_link(format!("/proc/{}/{file}", self.0)).unwrap_or_default();
         target.to_string_lossy().into_owned()
     }
 
-    pub fn name(self) -> String {
+    pub(crate) fn name(self) -> String {
         self.proc_text("comm").unwrap_or_default().trim().to_owned()
     }
 
     /// Returns the name of its namespace of this kind.
-    pub fn namespace(self, kind: &str) -> String {
+    pub(crate) fn namespace(self, kind: &str) -> String {
         self.link(&format!("ns/{kind}"))
     }
 
-    pub fn status(self) -> io::Result<Status> {
+    pub(crate) fn status(self) -> io::Result<Status> {
         let text = self.proc_text("status")?;
         let mask = |name| u64::from_str_radix(field(&text, name), 16).unwrap_or_default();
         let ids = field(&text, "NSpid:").split_whitespace();
@@ -77,13 +77,13 @@ impl Tracee {
     }
 
     /// Returns a number that the kernel tells about one of its descriptors.
-    pub fn descriptor_fact(self, fd: i32, name: &str) -> Option<i32> {
+    pub(crate) fn descriptor_fact(self, fd: i32, name: &str) -> Option<i32> {
         let text = self.proc_text(&format!("fdinfo/{fd}")).ok()?;
         field(&text, name).parse().ok()
     }
 
     /// Returns whether it has a shared, writable mapping of a file below this folder.
-    pub fn writes_by_mapping(self, folder: &str) -> bool {
+    pub(crate) fn writes_by_mapping(self, folder: &str) -> bool {
         let (maps, below) = (
             self.proc_text("maps").unwrap_or_default(),
             format!(" {folder}/"),
@@ -93,7 +93,7 @@ impl Tracee {
     }
 
     /// Returns whether a file below this folder is mapped at one of these addresses.
-    pub fn maps_file_below(self, folder: &str, addresses: Range<u64>) -> bool {
+    pub(crate) fn maps_file_below(self, folder: &str, addresses: Range<u64>) -> bool {
         let (maps, below) = (
             self.proc_text("maps").unwrap_or_default(),
             format!(" {folder}/"),
@@ -109,14 +109,14 @@ impl Tracee {
     }
 
     /// Opens its memory. Writes to that reach its code too, even if it is not stopped.
-    pub fn memory(self) -> io::Result<fs::File> {
+    pub(crate) fn memory(self) -> io::Result<fs::File> {
         fs::File::options()
             .read(true)
             .write(true)
             .open(format!("/proc/{}/mem", self.0))
     }
 
-    pub fn activity(self) -> Activity {
+    pub(crate) fn activity(self) -> Activity {
         let state = || {
             let stat = self.proc_text(&format!("task/{}/stat", self.0)).ok()?;
             stat.rsplit_once(") ")?.1.chars().next()
@@ -142,14 +142,14 @@ impl Tracee {
     }
 
     /// Returns the name of the call in which it sleeps.
-    pub fn blocking_call(self) -> &'static str {
+    pub(crate) fn blocking_call(self) -> &'static str {
         let text = self.proc_text("syscall").unwrap_or_default();
         let number = text.split(' ').next().and_then(|it| it.parse().ok());
         number.and_then(Sysno::new).map_or("a call", |it| it.name())
     }
 
     /// Returns the processor time of this process.
-    pub fn processor_time(self) -> Duration {
+    pub(crate) fn processor_time(self) -> Duration {
         let time = clock_getcpuclockid(Pid::from_raw(self.0)).and_then(|it| it.now());
         time.map(Duration::from).unwrap_or_default()
     }

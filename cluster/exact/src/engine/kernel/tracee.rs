@@ -9,7 +9,7 @@ use nix::errno::Errno;
 use nix::sys::uio::{RemoteIoVec, process_vm_readv, process_vm_writev};
 use nix::unistd::Pid;
 
-pub type Registers = libc::user_regs_struct;
+pub(crate) type Registers = libc::user_regs_struct;
 
 /// From linux/ptrace.h; not in every C library.
 const PTRACE_EVENT_STOP: i32 = 128;
@@ -18,10 +18,10 @@ const PAGE_BYTES: u64 = 4096;
 
 /// A thread, or the process that began with it, by its ID in the supervisor's PID namespace.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Tracee(pub i32);
+pub(crate) struct Tracee(pub i32);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Stop {
+pub(crate) enum Stop {
     /// Before a call that the filter does not let pass.
     BeforeCall,
     /// After a call, for [`Resume::ToEndOfCall`].
@@ -39,7 +39,7 @@ pub enum Stop {
 }
 
 #[derive(Debug, Clone, Copy)]
-pub enum Resume {
+pub(crate) enum Resume {
     Freely,
     ToEndOfCall,
     OneInstruction,
@@ -80,7 +80,7 @@ impl Tracee {
     }
 
     /// Lets it run, with this signal or 0.
-    pub fn resume(self, how: Resume, signal: i32) {
+    pub(crate) fn resume(self, how: Resume, signal: i32) {
         let request = match how {
             Resume::Freely => libc::PTRACE_CONT,
             Resume::ToEndOfCall => libc::PTRACE_SYSCALL,
@@ -90,18 +90,18 @@ impl Tracee {
     }
 
     /// Makes it stop before it executes another instruction of its program.
-    pub fn interrupt(self) {
+    pub(crate) fn interrupt(self) {
         let _ = self.order(libc::PTRACE_INTERRUPT as _, 0, 0);
     }
 
     /// Stops tracing it, and leaves it stopped.
-    pub fn abandon(self, process: Tracee) {
+    pub(crate) fn abandon(self, process: Tracee) {
         self.send(process, libc::SIGSTOP);
         let _ = self.order(libc::PTRACE_DETACH as _, 0, 0);
     }
 
     /// Waits for a stop that is certain to come.
-    pub fn wait_through_ticks(self) -> Stop {
+    pub(crate) fn wait_through_ticks(self) -> Stop {
         loop {
             match super::wait_with(Some(self), 0) {
                 Ok(Some((_, stop))) => return stop,
@@ -111,12 +111,12 @@ impl Tracee {
         }
     }
 
-    pub fn is_stopped(self) -> bool {
+    pub(crate) fn is_stopped(self) -> bool {
         self.event_message().is_ok()
     }
 
     /// Returns the thread that it has just made.
-    pub fn event_thread(self) -> Tracee {
+    pub(crate) fn event_thread(self) -> Tracee {
         Tracee(self.event_message().unwrap_or_default() as i32)
     }
 
@@ -128,7 +128,7 @@ impl Tracee {
     }
 
     /// Returns zeros unless it is stopped.
-    pub fn registers(self) -> Registers {
+    pub(crate) fn registers(self) -> Registers {
         // SAFETY: they are plain numbers, and the kernel writes as many as the struct has.
         unsafe {
             let mut registers: Registers = std::mem::zeroed();
@@ -138,7 +138,7 @@ impl Tracee {
     }
 
     /// Returns the registers of the x87 and of SSE.
-    pub fn float_registers(self) -> libc::user_fpregs_struct {
+    pub(crate) fn float_registers(self) -> libc::user_fpregs_struct {
         // SAFETY: as for `registers`.
         unsafe {
             let mut registers: libc::user_fpregs_struct = std::mem::zeroed();
@@ -147,14 +147,14 @@ impl Tracee {
         }
     }
 
-    pub fn set_registers(self, registers: &Registers) {
+    pub(crate) fn set_registers(self, registers: &Registers) {
         let from = std::ptr::from_ref(registers).cast_mut().cast();
         // SAFETY: the kernel only reads the struct.
         let _ = unsafe { self.request(libc::PTRACE_SETREGS as _, 0, from) };
     }
 
     /// Returns the `si_code` of the signal that it is about to get.
-    pub fn signal_code(self) -> i32 {
+    pub(crate) fn signal_code(self) -> i32 {
         // SAFETY: as for `registers`.
         unsafe {
             let mut info: libc::siginfo_t = std::mem::zeroed();
@@ -163,19 +163,19 @@ impl Tracee {
         }
     }
 
-    pub fn set_debug_register(self, index: usize, value: u64) -> nix::Result<()> {
+    pub(crate) fn set_debug_register(self, index: usize, value: u64) -> nix::Result<()> {
         self.order(libc::PTRACE_POKEUSER as _, debug_register(index), value)
     }
 
     /// Returns DR6, whose lowest bits tell which debug registers have fired.
-    pub fn debug_status(self) -> u64 {
+    pub(crate) fn debug_status(self) -> u64 {
         // SAFETY: the C library returns the word, and ignores the data.
         unsafe { libc::ptrace(libc::PTRACE_PEEKUSER, self.0, debug_register(6), 0_u64) }
             .cast_unsigned()
     }
 
     /// Overwrites eight bytes of code.
-    pub fn patch(self, address: u64, code: u64) -> nix::Result<()> {
+    pub(crate) fn patch(self, address: u64, code: u64) -> nix::Result<()> {
         self.order(libc::PTRACE_POKETEXT as _, address, code)
     }
 
@@ -196,13 +196,13 @@ impl Tracee {
     }
 
     /// Sends a signal to this thread of a process.
-    pub fn send(self, process: Tracee, signal: i32) {
+    pub(crate) fn send(self, process: Tracee, signal: i32) {
         // SAFETY: takes numbers only.
         unsafe { libc::syscall(libc::SYS_tgkill, process.0, self.0, signal) };
     }
 
     /// Sends this process, or one of its threads, a signal with these first words of `siginfo_t`.
-    pub fn queue(self, thread: Option<Tracee>, signal: i32, head: [u64; 4]) {
+    pub(crate) fn queue(self, thread: Option<Tracee>, signal: i32, head: [u64; 4]) {
         let mut info = [0_u64; 16];
         info[..head.len()].copy_from_slice(&head);
         // SAFETY: the kernel reads the 128 bytes of a `siginfo_t`.
@@ -214,13 +214,13 @@ impl Tracee {
         };
     }
 
-    pub fn pidfd(self) -> nix::Result<OwnedFd> {
+    pub(crate) fn pidfd(self) -> nix::Result<OwnedFd> {
         // SAFETY: takes numbers, and returns a new descriptor.
         unsafe { owned(libc::syscall(libc::SYS_pidfd_open, self.0, 0)) }
     }
 
     /// Copies a descriptor of the process behind `pidfd`.
-    pub fn borrow(pidfd: &OwnedFd, fd: i32) -> nix::Result<OwnedFd> {
+    pub(crate) fn borrow(pidfd: &OwnedFd, fd: i32) -> nix::Result<OwnedFd> {
         // SAFETY: takes numbers, and returns a new descriptor.
         unsafe {
             owned(libc::syscall(
@@ -233,7 +233,7 @@ impl Tracee {
     }
 
     /// Returns how many bytes can be read from a socket.
-    pub fn unread(socket: &OwnedFd) -> usize {
+    pub(crate) fn unread(socket: &OwnedFd) -> usize {
         let mut bytes = 0_i32;
         // SAFETY: the kernel writes one integer.
         unsafe { libc::ioctl(socket.as_raw_fd(), libc::FIONREAD, &raw mut bytes) };
@@ -241,7 +241,7 @@ impl Tracee {
     }
 
     /// Stops a timerfd(2) and forgets its expirations, or makes it expire at once.
-    pub fn set_timer(timer: &OwnedFd, expires: bool) -> nix::Result<()> {
+    pub(crate) fn set_timer(timer: &OwnedFd, expires: bool) -> nix::Result<()> {
         let (setting, flags) = ([0, 0, 0, u64::from(expires)], libc::TFD_TIMER_ABSTIME);
         let fd = timer.as_raw_fd();
         // SAFETY: the kernel reads the four words of an `itimerspec`.
@@ -249,19 +249,19 @@ impl Tracee {
         Errno::result(set).map(drop)
     }
 
-    pub fn read(self, address: u64, length: usize) -> nix::Result<Vec<u8>> {
+    pub(crate) fn read(self, address: u64, length: usize) -> nix::Result<Vec<u8>> {
         let mut bytes = vec![0; length];
         self.read_into(address, &mut bytes)?;
         Ok(bytes)
     }
 
-    pub fn read_into(self, address: u64, bytes: &mut [u8]) -> nix::Result<()> {
+    pub(crate) fn read_into(self, address: u64, bytes: &mut [u8]) -> nix::Result<()> {
         let (base, len) = (address as usize, bytes.len());
         let (ours, theirs) = (&mut [IoSliceMut::new(bytes)], [RemoteIoVec { base, len }]);
         whole(process_vm_readv(Pid::from_raw(self.0), ours, &theirs), len)
     }
 
-    pub fn write(self, address: u64, bytes: &[u8]) -> nix::Result<()> {
+    pub(crate) fn write(self, address: u64, bytes: &[u8]) -> nix::Result<()> {
         let (base, len) = (address as usize, bytes.len());
         let (ours, theirs) = ([IoSlice::new(bytes)], [RemoteIoVec { base, len }]);
         whole(
@@ -270,28 +270,32 @@ impl Tracee {
         )
     }
 
-    pub fn read_words<const N: usize>(self, address: u64) -> nix::Result<[u64; N]> {
+    pub(crate) fn read_words<const N: usize>(self, address: u64) -> nix::Result<[u64; N]> {
         let mut words = [[0; 8]; N];
         self.read_into(address, words.as_flattened_mut())?;
         Ok(words.map(u64::from_ne_bytes))
     }
 
     /// Writes nothing to a null pointer.
-    pub fn write_words<const N: usize>(self, address: u64, words: [u64; N]) -> nix::Result<()> {
+    pub(crate) fn write_words<const N: usize>(
+        self,
+        address: u64,
+        words: [u64; N],
+    ) -> nix::Result<()> {
         match address {
             0 => Ok(()),
             _ => self.write(address, words.map(u64::to_ne_bytes).as_flattened()),
         }
     }
 
-    pub fn read_int(self, address: u64) -> nix::Result<i32> {
+    pub(crate) fn read_int(self, address: u64) -> nix::Result<i32> {
         let mut bytes = [0; 4];
         self.read_into(address, &mut bytes)?;
         Ok(i32::from_ne_bytes(bytes))
     }
 
     /// Reads a path. Bytes that are not UTF-8 are replaced.
-    pub fn read_path(self, address: u64) -> nix::Result<String> {
+    pub(crate) fn read_path(self, address: u64) -> nix::Result<String> {
         let mut path = Vec::new();
         while !path.contains(&0) && path.len() < libc::PATH_MAX as usize {
             // The next page may not be mapped.

@@ -13,7 +13,7 @@ const MESSAGES_MAX: usize = 2_000_000;
 const DATAGRAM: u64 = 1 << 63;
 
 #[derive(Default)]
-pub struct Messages {
+pub(crate) struct Messages {
     all: Vec<Message>,
     /// The ports of the nodes, by all addresses that they have had.
     nodes: BTreeMap<Ipv4Addr, u8>,
@@ -23,13 +23,13 @@ pub struct Messages {
 }
 
 impl Messages {
-    pub fn add_host(&mut self, plug: &Plug) {
+    pub(crate) fn add_host(&mut self, plug: &Plug) {
         if plug.is_node {
             self.nodes.insert(plug.address, plug.port as u8);
         }
     }
 
-    pub fn sent_up_to(
+    pub(crate) fn sent_up_to(
         &mut self,
         from: SocketAddrV4,
         to: SocketAddrV4,
@@ -53,7 +53,13 @@ impl Messages {
         }
     }
 
-    pub fn arrived_up_to(&mut self, from: SocketAddrV4, to: SocketAddrV4, mark: u64, now_ns: u64) {
+    pub(crate) fn arrived_up_to(
+        &mut self,
+        from: SocketAddrV4,
+        to: SocketAddrV4,
+        mark: u64,
+        now_ns: u64,
+    ) {
         for (_, index) in self
             .under_way
             .extract_if((from, to, 0)..=(from, to, mark), |_, _| true)
@@ -62,7 +68,7 @@ impl Messages {
         }
     }
 
-    pub fn sent_whole(
+    pub(crate) fn sent_whole(
         &mut self,
         from: SocketAddrV4,
         to: SocketAddrV4,
@@ -72,7 +78,7 @@ impl Messages {
         self.sent_up_to(from, to, mark(datagram), datagram.len(), now_ns);
     }
 
-    pub fn arrived_whole(
+    pub(crate) fn arrived_whole(
         &mut self,
         from: SocketAddrV4,
         to: SocketAddrV4,
@@ -85,7 +91,7 @@ impl Messages {
     }
 
     /// Returns those that were sent from this time on, with times that count from it.
-    pub fn since(&self, zero_ns: u64) -> impl Iterator<Item = Message> {
+    pub(crate) fn since(&self, zero_ns: u64) -> impl Iterator<Item = Message> {
         self.all.iter().filter_map(move |it| {
             Some(Message {
                 sent_ns: it.sent_ns.checked_sub(zero_ns)?,

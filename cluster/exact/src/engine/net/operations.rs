@@ -25,7 +25,7 @@ pub(super) fn hub_path() -> String {
 }
 
 impl Net {
-    pub fn find(&self, link: &str) -> Option<SocketId> {
+    pub(crate) fn find(&self, link: &str) -> Option<SocketId> {
         self.links.get(link).copied()
     }
 
@@ -48,7 +48,7 @@ impl Net {
     }
 
     /// Takes over a program's new Unix socket.
-    pub fn open(
+    pub(crate) fn open(
         &mut self,
         host: usize,
         link: String,
@@ -70,7 +70,7 @@ impl Net {
     }
 
     /// Takes in that this socket is about to be closed, or those of a process that has died.
-    pub fn expect_close(&mut self, id: Option<SocketId>) {
+    pub(crate) fn expect_close(&mut self, id: Option<SocketId>) {
         self.may_have_closed = true;
         // The supervisor has no end through which it would see that of one that has ended.
         if let Some(id) = id.filter(|id| self.sockets.get(id).is_some_and(|it| it.end.is_none())) {
@@ -78,23 +78,23 @@ impl Net {
         }
     }
 
-    pub fn is_udp(&self, id: SocketId) -> bool {
+    pub(crate) fn is_udp(&self, id: SocketId) -> bool {
         self.sockets.get(&id).is_some_and(Socket::is_udp)
     }
 
-    pub fn options(&mut self, id: SocketId) -> nix::Result<&mut Options> {
+    pub(crate) fn options(&mut self, id: SocketId) -> nix::Result<&mut Options> {
         Ok(&mut self.socket(id)?.options)
     }
 
     /// Lets a connection follow options that have changed.
-    pub fn apply_options(&mut self, id: SocketId, now_ns: u64) {
+    pub(crate) fn apply_options(&mut self, id: SocketId, now_ns: u64) {
         if let Some(ends) = self.ends_of(id) {
             self.pump(ends, now_ns);
         }
     }
 
     /// Returns a socket's error, after which `poll` must no longer show it.
-    pub fn take_error(&mut self, id: SocketId, copy: &OwnedFd) -> Option<Errno> {
+    pub(crate) fn take_error(&mut self, id: SocketId, copy: &OwnedFd) -> Option<Errno> {
         let error = self.socket(id).ok()?.error.take()?;
         let _ = match self.is_udp(id) {
             true => recv(copy.as_raw_fd(), &mut [0], QUIETLY).map(drop),
@@ -103,19 +103,19 @@ impl Net {
         Some(error)
     }
 
-    pub fn is_read_shut(&self, id: SocketId) -> bool {
+    pub(crate) fn is_read_shut(&self, id: SocketId) -> bool {
         self.sockets
             .get(&id)
             .is_some_and(|socket| socket.is_read_shut)
     }
 
-    pub fn unacknowledged_bytes(&mut self, id: SocketId) -> usize {
+    pub(crate) fn unacknowledged_bytes(&mut self, id: SocketId) -> usize {
         self.tcp(id)
             .map_or(0, |(_, tcp)| tcp.unacknowledged_bytes())
     }
 
     /// Returns a socket's own address, and its peer's once it is connected.
-    pub fn addresses(&mut self, id: SocketId) -> (SocketAddrV4, Option<SocketAddrV4>) {
+    pub(crate) fn addresses(&mut self, id: SocketId) -> (SocketAddrV4, Option<SocketAddrV4>) {
         let is_calling = self.tcp(id).is_some_and(|(_, tcp)| !tcp.is_open());
         (self.socket(id)).map_or((NO_ADDRESS, None), |it| {
             (it.local, it.peer.filter(|_| !is_calling))
@@ -144,7 +144,7 @@ impl Net {
             .map(|(id, _)| *id)
     }
 
-    pub fn bind(&mut self, id: SocketId, mut address: SocketAddrV4) -> nix::Result<()> {
+    pub(crate) fn bind(&mut self, id: SocketId, mut address: SocketAddrV4) -> nix::Result<()> {
         let it = self.socket(id)?;
         let (host, binds_anywhere) = (it.host, it.options.binds_anywhere());
         if it.local.port() != 0 {
@@ -212,7 +212,7 @@ impl Net {
         Ok((host, from, to))
     }
 
-    pub fn listen(&mut self, id: SocketId) -> nix::Result<()> {
+    pub(crate) fn listen(&mut self, id: SocketId) -> nix::Result<()> {
         if self.socket(id)?.local.port() == 0 {
             self.bind(id, NO_ADDRESS)?;
         }
@@ -230,7 +230,7 @@ impl Net {
         Ok(())
     }
 
-    pub fn has_caller(&mut self, id: SocketId) -> nix::Result<bool> {
+    pub(crate) fn has_caller(&mut self, id: SocketId) -> nix::Result<bool> {
         match &self.socket(id)?.role {
             Role::Listening(queue) => Ok(!queue.is_empty()),
             Role::Datagrams(_) => Err(Errno::EOPNOTSUPP),
@@ -239,7 +239,7 @@ impl Net {
     }
 
     /// Gives a listener's first connection to a new socket. Returns the caller's address.
-    pub fn accept(
+    pub(crate) fn accept(
         &mut self,
         listener: SocketId,
         copy: &OwnedFd,
@@ -269,7 +269,7 @@ impl Net {
 
     /// Begins a connection, or tells how far it has come. Returns what a call would without blocking,
     /// or `ENOSYS` if the socket cannot begin another.
-    pub fn connect(
+    pub(crate) fn connect(
         &mut self,
         id: SocketId,
         copy: &OwnedFd,
@@ -311,7 +311,7 @@ impl Net {
         Err(Errno::EINPROGRESS)
     }
 
-    pub fn shutdown(
+    pub(crate) fn shutdown(
         &mut self,
         id: SocketId,
         reads: bool,
@@ -350,7 +350,7 @@ impl Net {
     }
 
     /// Returns whether more can arrive. If the program has read all, it gets any error now.
-    pub fn may_receive(
+    pub(crate) fn may_receive(
         &mut self,
         id: SocketId,
         copy: &OwnedFd,
@@ -371,13 +371,13 @@ impl Net {
     }
 
     /// Returns how many bytes a connection takes now.
-    pub fn room(&mut self, id: SocketId, copy: &OwnedFd) -> nix::Result<usize> {
+    pub(crate) fn room(&mut self, id: SocketId, copy: &OwnedFd) -> nix::Result<usize> {
         let room = self.tcp(id).and_then(|(_, tcp)| tcp.room());
         room.ok_or_else(|| self.take_error(id, copy).unwrap_or(Errno::EPIPE))
     }
 
     /// Sends bytes for which there is room.
-    pub fn write(&mut self, id: SocketId, copy: &OwnedFd, bytes: &[u8], now_ns: u64) {
+    pub(crate) fn write(&mut self, id: SocketId, copy: &OwnedFd, bytes: &[u8], now_ns: u64) {
         let Some((ends, tcp)) = self.tcp(id) else {
             return;
         };

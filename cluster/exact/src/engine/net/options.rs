@@ -8,19 +8,19 @@ use super::tcp::{KeepAlive, SEGMENT_BYTES};
 use crate::engine::{NS_PER_MS, NS_PER_S};
 
 /// The level and the name of an option.
-pub type Name = (i32, i32);
+pub(crate) type Name = (i32, i32);
 
-pub const UDP_SEGMENT: Name = (IPPROTO_UDP, 103);
+pub(crate) const UDP_SEGMENT: Name = (IPPROTO_UDP, 103);
 const UDP_GRO: i32 = 104;
 const SO_ZEROCOPY: i32 = 60;
 const SO_TXTIME: i32 = 61;
 
 /// The size of both buffers, as programs see it.
 const BUFFER_BYTES: i32 = 212_992;
-pub const TIME_TO_LIVE: i32 = 64;
+pub(crate) const TIME_TO_LIVE: i32 = 64;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Support {
+pub(crate) enum Support {
     /// It is on or off.
     Flag,
     /// It is a number with this default.
@@ -33,7 +33,7 @@ pub enum Support {
 }
 
 #[rustfmt::skip]
-pub fn support(name: Name) -> Support {
+pub(crate) fn support(name: Name) -> Support {
     use Support::{Flag, Gap, Number, Only, Refused};
     use libc::*;
     match name {
@@ -80,14 +80,14 @@ pub fn support(name: Name) -> Support {
 
 /// The options that were set. A connection inherits those of its listener.
 #[derive(Default, Clone)]
-pub struct Options {
+pub(crate) struct Options {
     pub values: BTreeMap<Name, i32>,
     /// The second number of `SO_LINGER`.
     pub linger_s: i32,
 }
 
 impl Options {
-    pub fn get(&self, name: Name) -> i32 {
+    pub(crate) fn get(&self, name: Name) -> i32 {
         self.values
             .get(&name)
             .copied()
@@ -97,7 +97,7 @@ impl Options {
             })
     }
 
-    pub fn is_on(&self, name: Name) -> bool {
+    pub(crate) fn is_on(&self, name: Name) -> bool {
         self.get(name) != 0
     }
 

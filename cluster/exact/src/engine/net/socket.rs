@@ -24,7 +24,7 @@ pub(super) const NO_ADDRESS: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::UNSPECIF
 pub(super) const QUIETLY: MsgFlags = MsgFlags::MSG_DONTWAIT.union(MsgFlags::MSG_NOSIGNAL);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub struct SocketId(pub u64);
+pub(crate) struct SocketId(pub u64);
 
 pub(super) struct Socket {
     pub link: String,
@@ -53,7 +53,7 @@ pub(super) enum Role {
 }
 
 #[derive(Clone)]
-pub struct Datagram {
+pub(crate) struct Datagram {
     pub from: SocketAddrV4,
     pub to: Ipv4Addr,
     /// Whether `IP_PKTINFO` was on when it arrived.
@@ -74,7 +74,7 @@ pub(super) enum Attempt {
 }
 
 impl Socket {
-    pub fn new(link: String, host: usize, end: UnixStream, is_udp: bool) -> Self {
+    pub(crate) fn new(link: String, host: usize, end: UnixStream, is_udp: bool) -> Self {
         Socket {
             link,
             role: if is_udp {
@@ -95,16 +95,16 @@ impl Socket {
         }
     }
 
-    pub fn is_udp(&self) -> bool {
+    pub(crate) fn is_udp(&self) -> bool {
         matches!(self.role, Role::Datagrams(_))
     }
 
     /// Makes it readable for one more thing in its queue.
-    pub fn ring(&self) -> bool {
+    pub(crate) fn ring(&self) -> bool {
         (self.end.as_ref()).is_some_and(|end| send(end.as_raw_fd(), &[0], QUIETLY).is_ok())
     }
 
-    pub fn clog(&mut self, copy: &OwnedFd) {
+    pub(crate) fn clog(&mut self, copy: &OwnedFd) {
         if !std::mem::replace(&mut self.is_clogged, true) {
             let _ = send(copy.as_raw_fd(), &JUNK, QUIETLY);
         }
@@ -117,13 +117,13 @@ impl Socket {
         }
     }
 
-    pub fn shut_reading(&mut self) {
+    pub(crate) fn shut_reading(&mut self) {
         self.is_read_shut = true;
         let _ = self.end.as_ref().map(|it| it.shutdown(Shutdown::Write));
     }
 
     /// Returns whether a listener had room for one more connection.
-    pub fn queue_caller(&mut self, ends: Ends) -> bool {
+    pub(crate) fn queue_caller(&mut self, ends: Ends) -> bool {
         let has_room =
             matches!(&self.role, Role::Listening(it) if it.len() < QUEUE_MAX) && self.ring();
         if let (true, Role::Listening(queue)) = (has_room, &mut self.role) {
@@ -133,7 +133,7 @@ impl Socket {
     }
 
     /// Shows the program what its connection has for it. Returns whether that was anything.
-    pub fn hand_over(&mut self, tcp: &mut Tcp, ends: &Epoll, id: SocketId) -> bool {
+    pub(crate) fn hand_over(&mut self, tcp: &mut Tcp, ends: &Epoll, id: SocketId) -> bool {
         let Some(end) = &self.end else {
             return false;
         };
@@ -168,7 +168,7 @@ impl Socket {
     }
 
     /// Takes in that its connection is over. The program sees a hang-up.
-    pub fn end(&mut self, error: Option<Errno>) {
+    pub(crate) fn end(&mut self, error: Option<Errno>) {
         self.error = error;
         // A hang-up cannot be undone, and a call that waits needs none. So the program can try again.
         if self.attempt == Attempt::Awaited && self.is_clogged {

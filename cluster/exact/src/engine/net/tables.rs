@@ -20,7 +20,7 @@ const LISTEN: u8 = 10;
 
 impl SocketId {
     /// Returns the number by which programs know it in `/proc`.
-    pub fn inode(self) -> u64 {
+    pub(crate) fn inode(self) -> u64 {
         INODES_FROM + self.0
     }
 }
@@ -33,7 +33,7 @@ fn hex(address: SocketAddrV4) -> String {
 impl Net {
     /// Returns the text of `/proc/net/tcp` or `udp`. A connection that is closing counts as
     /// established until its socket is gone, and every queue as empty.
-    pub fn table(&self, host: usize, is_udp: bool) -> String {
+    pub(crate) fn table(&self, host: usize, is_udp: bool) -> String {
         let own = (self.sockets.iter()).filter(|(_, it)| it.host == host && it.is_udp() == is_udp);
         let rows = own.filter_map(|(id, socket)| {
             let state = match (&socket.role, socket.peer) {

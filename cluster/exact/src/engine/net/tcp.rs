@@ -105,7 +105,7 @@ fn widen(low: u32, near: u64) -> u64 {
 }
 
 impl Tcp {
-    pub fn calling() -> Self {
+    pub(crate) fn calling() -> Self {
         Tcp {
             phase: Phase::Calling,
             patience_ns: None,
@@ -138,7 +138,7 @@ impl Tcp {
     }
 
     /// Begins the end that has got a SYN.
-    pub fn answering() -> Self {
+    pub(crate) fn answering() -> Self {
         Tcp {
             phase: Phase::Answering,
             expected: 1,
@@ -146,12 +146,12 @@ impl Tcp {
         }
     }
 
-    pub fn is_open(&self) -> bool {
+    pub(crate) fn is_open(&self) -> bool {
         self.phase == Phase::Open
     }
 
     /// Returns how the connection has ended, if it has.
-    pub fn outcome(&self) -> Option<nix::Result<()>> {
+    pub(crate) fn outcome(&self) -> Option<nix::Result<()>> {
         match self.phase {
             Phase::Failed(error) => Some(Err(error)),
             _ => {
@@ -164,27 +164,27 @@ impl Tcp {
         self.end.is_some_and(|it| self.expected > it)
     }
 
-    pub fn is_drained(&self) -> bool {
+    pub(crate) fn is_drained(&self) -> bool {
         self.incoming.is_empty()
     }
 
     /// Returns whether the program has taken the whole stream.
-    pub fn is_at_end(&self) -> bool {
+    pub(crate) fn is_at_end(&self) -> bool {
         self.has_peer_finished() && self.is_drained()
     }
 
-    pub fn received_bytes(&self) -> u64 {
+    pub(crate) fn received_bytes(&self) -> u64 {
         self.expected
             .saturating_sub(1 + u64::from(self.has_peer_finished()))
     }
 
     /// Returns whether a segment has bytes that have not arrived before.
-    pub fn is_news(&self, segment: &Segment) -> bool {
+    pub(crate) fn is_news(&self, segment: &Segment) -> bool {
         let end = widen(segment.sequence, self.expected) + segment.data.len() as u64;
         !segment.data.is_empty() && end > self.expected
     }
 
-    pub fn retry_ns(&self) -> Option<u64> {
+    pub(crate) fn retry_ns(&self) -> Option<u64> {
         self.retry_ns.or(self.probe_ns())
     }
 
@@ -217,12 +217,12 @@ impl Tcp {
         })
     }
 
-    pub fn unacknowledged_bytes(&self) -> usize {
+    pub(crate) fn unacknowledged_bytes(&self) -> usize {
         self.outgoing.len()
     }
 
     /// Returns how many bytes the program may write, or `None` if it never may again.
-    pub fn room(&self) -> Option<usize> {
+    pub(crate) fn room(&self) -> Option<usize> {
         let room = if self.is_open() {
             SEND_BYTES - self.outgoing.len()
         } else {
@@ -232,19 +232,19 @@ impl Tcp {
     }
 
     /// A writer that had to wait is woken once a third of the buffer is free, as in Linux.
-    pub fn is_writable(&self) -> bool {
+    pub(crate) fn is_writable(&self) -> bool {
         self.room().is_none_or(|it| it >= SEND_BYTES / 3)
     }
 
     /// Returns how many bytes have been written in all.
-    pub fn write(&mut self, bytes: &[u8]) -> u64 {
+    pub(crate) fn write(&mut self, bytes: &[u8]) -> u64 {
         self.outgoing.extend(bytes);
         self.written += bytes.len() as u64;
         self.written
     }
 
     /// Offers what has arrived. `take` returns how much it has taken.
-    pub fn read(&mut self, take: impl FnOnce(&[u8]) -> usize) {
+    pub(crate) fn read(&mut self, take: impl FnOnce(&[u8]) -> usize) {
         if !self.is_drained() {
             let taken = take(self.incoming.make_contiguous());
             self.incoming.drain(..taken);
@@ -252,12 +252,12 @@ impl Tcp {
         }
     }
 
-    pub fn finish(&mut self) {
+    pub(crate) fn finish(&mut self) {
         self.is_finished = true;
     }
 
     /// Ends the connection at once, and resets it.
-    pub fn abort(&mut self) {
+    pub(crate) fn abort(&mut self) {
         if self.outcome().is_none() {
             self.owes_answer = self.phase != Phase::Calling;
             self.phase = Phase::Failed(Errno::ECONNABORTED);
@@ -268,7 +268,7 @@ impl Tcp {
         RECEIVE_BYTES.saturating_sub(self.incoming.len() as u64)
     }
 
-    pub fn receive(&mut self, segment: Segment, now_ns: u64) {
+    pub(crate) fn receive(&mut self, segment: Segment, now_ns: u64) {
         if self.outcome().is_some() {
             return;
         }
@@ -370,7 +370,7 @@ impl Tcp {
     }
 
     /// Returns the segments to send now.
-    pub fn emit(&mut self, now_ns: u64) -> Vec<Segment> {
+    pub(crate) fn emit(&mut self, now_ns: u64) -> Vec<Segment> {
         let has_timed_out = self.retry_ns.take_if(|it| *it <= now_ns).is_some();
         if has_timed_out && self.outcome().is_none() {
             self.retries += 1;

@@ -14,14 +14,14 @@ use crate::{Body, Segment};
 pub(super) const UNREACHABLE: u8 = Segment::RST | Segment::FIN;
 
 impl Net {
-    pub fn set_peer(&mut self, id: SocketId, peer: Option<SocketAddrV4>) -> nix::Result<()> {
+    pub(crate) fn set_peer(&mut self, id: SocketId, peer: Option<SocketAddrV4>) -> nix::Result<()> {
         let ends = peer.map(|to| self.route(id, to)).transpose()?;
         let socket = self.socket(id)?;
         (socket.local, socket.peer) = (ends.map_or(socket.local, |it| it.1), ends.map(|it| it.2));
         Ok(())
     }
 
-    pub fn send_datagram(
+    pub(crate) fn send_datagram(
         &mut self,
         id: SocketId,
         to: SocketAddrV4,
@@ -90,14 +90,19 @@ impl Net {
         }
     }
 
-    pub fn next_datagram_bytes(&self, id: SocketId) -> usize {
+    pub(crate) fn next_datagram_bytes(&self, id: SocketId) -> usize {
         match self.sockets.get(&id).map(|socket| &socket.role) {
             Some(Role::Datagrams(queue)) => queue.front().map_or(0, |next| next.bytes.len()),
             _ => 0,
         }
     }
 
-    pub fn take_datagram(&mut self, id: SocketId, copy: &OwnedFd, peeks: bool) -> Option<Datagram> {
+    pub(crate) fn take_datagram(
+        &mut self,
+        id: SocketId,
+        copy: &OwnedFd,
+        peeks: bool,
+    ) -> Option<Datagram> {
         let Role::Datagrams(queue) = &mut self.socket(id).ok()?.role else {
             return None;
         };

@@ -85,7 +85,7 @@ impl Layout {
                 .all(|(one, other)| one.0 == other.0)
     }
 
-    pub fn client<'e>(&self, entry: &'e Entry) -> Option<&'e str> {
+    pub(crate) fn client<'e>(&self, entry: &'e Entry) -> Option<&'e str> {
         members(entry).nth(self.client?)?.1.word()
     }
 }
@@ -99,7 +99,7 @@ pub(super) struct Layouts<'m> {
 }
 
 impl<'m> Layouts<'m> {
-    pub fn new(mapping: &'m Mapping, habits: Habits) -> Self {
+    pub(crate) fn new(mapping: &'m Mapping, habits: Habits) -> Self {
         let (known, roles) = Default::default();
         Layouts {
             mapping,
@@ -109,7 +109,7 @@ impl<'m> Layouts<'m> {
         }
     }
 
-    pub fn role(&self, name: &str) -> Option<Role> {
+    pub(crate) fn role(&self, name: &str) -> Option<Role> {
         let mut roles = self.roles.borrow_mut();
         roles.get(name).copied().unwrap_or_else(|| {
             if roles.len() == NAMES_MAX {
@@ -121,7 +121,7 @@ impl<'m> Layouts<'m> {
         })
     }
 
-    pub fn is_operation(&self, entry: &Entry) -> bool {
+    pub(crate) fn is_operation(&self, entry: &Entry) -> bool {
         // A layout does not tell what is inside a field.
         let nested = self
             .mapping
@@ -136,7 +136,7 @@ impl<'m> Layouts<'m> {
             && (self.of(entry).is_operation || { nested }.any(has_nested))
     }
 
-    pub fn of(&self, entry: &Entry) -> Rc<Layout> {
+    pub(crate) fn of(&self, entry: &Entry) -> Rc<Layout> {
         let mut known = self.known.borrow_mut();
         if let Some(layout) = known.iter().find(|layout| layout.fits(entry)) {
             return layout.clone();
@@ -274,7 +274,7 @@ impl<'m> Layouts<'m> {
     }
 
     /// Writes a line as an object of JSON.
-    pub fn write(&self, entry: &Entry, layout: &Layout, out: &mut Vec<u8>) {
+    pub(crate) fn write(&self, entry: &Entry, layout: &Layout, out: &mut Vec<u8>) {
         let mut mark = b'{';
         let mut put = |name: &str, value: &Datum| {
             out.push(std::mem::replace(&mut mark, b','));

@@ -49,7 +49,7 @@ struct Counter {
 
 impl Chronology {
     /// Notes that a label is not the same in all operations.
-    pub fn note_change(&mut self, label: &str, has_own_client: bool, line: u32) {
+    pub(crate) fn note_change(&mut self, label: &str, has_own_client: bool, line: u32) {
         // A log may call its clients processes, and its servers hosts.
         let is_sure = [WRITER, "hostname", ZONE].contains(&label)
             || has_own_client && ["pid", "process"].contains(&label);
@@ -61,7 +61,7 @@ impl Chronology {
     }
 
     /// Notes the next operation.
-    pub fn note(&mut self, entry: &Entry, client: Option<&str>, line: u32) {
+    pub(crate) fn note(&mut self, entry: &Entry, client: Option<&str>, line: u32) {
         self.lacks_time |= self.note_time(entry, client, line).is_none();
         for stamp in entry.unread_times.iter().take(CLOCKS_MAX) {
             let word = stamp.value.word().unwrap_or_default();
@@ -153,19 +153,19 @@ impl Chronology {
     /// Returns true if the file gives the order at least as well as the logger's times. Its clock may
     /// tick only once a second, but one process writes its lines in their true order. Events that are
     /// `standard` apart from that time are read faster without it.
-    pub fn is_finer_than_its_times(&self, are_standard: bool) -> bool {
+    pub(crate) fn is_finer_than_its_times(&self, are_standard: bool) -> bool {
         let is_undated = matches!(self.last, Some((_, Some(form), _)) if !form.has_date);
         let is_spare = are_standard && !self.has_jepsens_name;
         !self.lacks_time && !self.is_contradicted() && (self.has_ties || is_undated || is_spare)
     }
 
     /// Returns true if the logger's times must give the order.
-    pub fn is_merged(&self, is_alone: bool) -> bool {
+    pub(crate) fn is_merged(&self, is_alone: bool) -> bool {
         !self.lacks_time && (!is_alone || self.is_contradicted())
     }
 
     /// Returns why neither the file nor the times give the order, with the line that shows it.
-    pub fn doubt(&self, has_stamps: bool, is_alone: bool) -> Option<Sign> {
+    pub(crate) fn doubt(&self, has_stamps: bool, is_alone: bool) -> Option<Sign> {
         // A time that never changes is none.
         let has_times = has_stamps && (self.lacks_time || self.has_steps || !is_alone);
         const OR_FILE: &str = "--field time= if the order of the file counts";

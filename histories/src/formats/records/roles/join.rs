@@ -24,7 +24,7 @@ const ANSWERS: [Role; 6] = [
 
 impl<'m> Roles<'m> {
     /// Returns the fields of an event by role. Its type is at the path `marker`.
-    pub fn assign_event<'a>(
+    pub(crate) fn assign_event<'a>(
         &mut self,
         event: &'a Value,
         marker: &'a str,
@@ -53,7 +53,7 @@ impl<'m> Roles<'m> {
     }
 
     /// Moves the reply from the completion, which may be empty, into the record of the invocation.
-    pub fn join<'a>(&mut self, call: &mut Record<'a>, end: &mut Record<'a>) -> Result<()> {
+    pub(crate) fn join<'a>(&mut self, call: &mut Record<'a>, end: &mut Record<'a>) -> Result<()> {
         let is_wrapped = self.place_argument(call);
         self.place_result(end, call.value(Role::Argument)?, is_wrapped);
         require_agreement(call, end)?;

@@ -55,7 +55,7 @@ pub(super) struct Heading {
 }
 
 impl Heading {
-    pub fn new(phase: Phase, line: u32) -> Self {
+    pub(crate) fn new(phase: Phase, line: u32) -> Self {
         Heading {
             phase,
             line,

@@ -145,7 +145,7 @@ fn port_range(numbers: &str) -> Option<RangeInclusive<u16>> {
 }
 
 /// Returns each service that this one links to, with the name that it uses for it.
-pub fn links(service: &Json) -> impl Iterator<Item = (&str, &str)> {
+pub(crate) fn links(service: &Json) -> impl Iterator<Item = (&str, &str)> {
     let links = entries(&service["links"]).iter().filter_map(Json::as_str);
     links.map(|link| link.split_once(':').unwrap_or((link, link)))
 }

@@ -53,7 +53,7 @@ pub(super) struct Answers {
 }
 
 impl Answers {
-    pub fn add(&mut self, tried: &Tried, occasion: Occasion, value: &str) {
+    pub(crate) fn add(&mut self, tried: &Tried, occasion: Occasion, value: &str) {
         self.heard
             .extend(tried.answer.clone().map(|response| Heard {
                 tried: tried.clone(),
@@ -64,7 +64,7 @@ impl Answers {
     }
 
     /// Returns `None` if no answer was read by rules.
-    pub fn finding(mut self) -> Option<Finding> {
+    pub(crate) fn finding(mut self) -> Option<Finding> {
         self.heard.first()?;
         self.heard
             .sort_by_key(|heard| (heard.tried.operation, heard.occasion));

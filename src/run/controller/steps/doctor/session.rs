@@ -55,7 +55,7 @@ pub(super) struct Tried {
 }
 
 impl<'a> Session<'a> {
-    pub fn open(load: &'a Load, tally: &'a Tally) -> Result<Self> {
+    pub(crate) fn open(load: &'a Load, tally: &'a Tally) -> Result<Self> {
         let (runtime, tasks, mut client) = (runtime()?, LocalSet::new(), load.factory.client(0));
         tasks.block_on(&runtime, async {
             client.open(0);
@@ -77,18 +77,18 @@ impl<'a> Session<'a> {
     }
 
     /// Returns whether the workload has the plain reads and writes that most statements are tried with.
-    pub fn has_plain_writes(&self) -> bool {
+    pub(crate) fn has_plain_writes(&self) -> bool {
         self.is_kv || self.load.workload.name() == "register"
     }
 
     /// Returns a key that is not written yet. Runs use the same keys, so what they have left outside
     /// the nodes' folders shows here.
-    pub fn fresh(&mut self) -> Entry {
+    pub(crate) fn fresh(&mut self) -> Entry {
         self.under(&format!("k0-{}", self.entries))
     }
 
     /// Returns this key with a value that is not written yet.
-    pub fn under(&mut self, key: &str) -> Entry {
+    pub(crate) fn under(&mut self, key: &str) -> Entry {
         let (key, number) = (key.into(), VALUES_FROM + self.entries);
         self.entries += 1;
         // The texts of `kv` have a dot and end in a space, which rules and servers must keep.
@@ -101,11 +101,11 @@ impl<'a> Session<'a> {
         Entry { key, value, text }
     }
 
-    pub fn is_broken(&self) -> bool {
+    pub(crate) fn is_broken(&self) -> bool {
         self.load.complaints.first().is_some()
     }
 
-    pub fn read(&mut self, node: &Name, entry: &Entry) -> Tried {
+    pub(crate) fn read(&mut self, node: &Name, entry: &Entry) -> Tried {
         self.send(
             node,
             if self.is_kv { "get" } else { "read" },
@@ -114,7 +114,7 @@ impl<'a> Session<'a> {
         )
     }
 
-    pub fn write(&mut self, node: &Name, entry: &Entry) -> Tried {
+    pub(crate) fn write(&mut self, node: &Name, entry: &Entry) -> Tried {
         let tried = self.send(
             node,
             if self.is_kv { "put" } else { "write" },
@@ -129,7 +129,13 @@ impl<'a> Session<'a> {
 
     /// Replaces the value of `old` by that of `new`, under the key of `entry`. Returns `None` if the
     /// client cannot.
-    pub fn swap(&mut self, node: &Name, entry: &Entry, old: &Entry, new: &Entry) -> Option<Tried> {
+    pub(crate) fn swap(
+        &mut self,
+        node: &Name,
+        entry: &Entry,
+        old: &Entry,
+        new: &Entry,
+    ) -> Option<Tried> {
         let has_it = !self.load.lacking.contains(&"cas") && self.client.has("cas");
         has_it.then(|| {
             self.send(
@@ -150,7 +156,7 @@ impl<'a> Session<'a> {
         self.invoke(node, operation, &invocation)
     }
 
-    pub fn invoke(
+    pub(crate) fn invoke(
         &mut self,
         node: &Name,
         operation: &'static str,
@@ -177,20 +183,20 @@ impl<'a> Session<'a> {
 }
 
 impl Tried {
-    pub fn is_ok(&self) -> bool {
+    pub(crate) fn is_ok(&self) -> bool {
         matches!(self.outcome, Outcome::Ok(_))
     }
 
-    pub fn is_read(&self) -> bool {
+    pub(crate) fn is_read(&self) -> bool {
         matches!(self.operation, "read" | "get")
     }
 
-    pub fn lacks_rule(&self) -> bool {
+    pub(crate) fn lacks_rule(&self) -> bool {
         self.answer.as_ref().is_some_and(|answer| !answer.has_rule)
     }
 
     /// Returns whether the answer has the entry's value, whatever the rules make of it.
-    pub fn shows(&self, entry: &Entry) -> bool {
+    pub(crate) fn shows(&self, entry: &Entry) -> bool {
         self.outcome == Outcome::Ok(entry.value.clone())
             || self
                 .answer

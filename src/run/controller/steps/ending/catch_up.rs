@@ -27,7 +27,7 @@ const ROUND_LIMIT_MS: u64 = 10_000;
 
 impl Ending<'_> {
     /// Waits until the answers to these reads stand still. Returns `false` if they never do.
-    pub fn await_current_reads(&self, reads: &[Invocation], wait: Wait<'_>) -> bool {
+    pub(crate) fn await_current_reads(&self, reads: &[Invocation], wait: Wait<'_>) -> bool {
         let load = &self.run.clients.load;
         let is_pure = |read: &Invocation| load.workload.has_pure_reads() || read.is_read_only_txn();
         if !self.awaits_stale_replicas || !reads.first().is_some_and(is_pure) {

@@ -21,7 +21,7 @@ pub(super) type Wait<'a> = &'a dyn Fn(u64, &dyn Fn() -> bool) -> bool;
 
 impl Ending<'_> {
     /// Tries these reads until each is answered, or none has been for the recovery limit.
-    pub fn read_back(&self, reads: &[Invocation], has_recovered: bool, wait: Wait<'_>) {
+    pub(crate) fn read_back(&self, reads: &[Invocation], has_recovered: bool, wait: Wait<'_>) {
         let (load, queue) = (&self.run.clients.load, &self.run.clients.final_reads);
         let absent = FinalRead::of_absent_key(load.workload, &load.keys)
             .filter(|_| self.run.must_serve() && !reads.is_empty());

@@ -24,7 +24,7 @@ const REREADS_MAX: usize = 200;
 
 impl Health<'_> {
     /// Examines the cluster, and ends the faults if it is not whole.
-    pub fn pass_checkpoint(
+    pub(crate) fn pass_checkpoint(
         &self,
         is_healed: bool,
         injector: &mut Injector,
@@ -63,7 +63,7 @@ impl Health<'_> {
 
     /// Ends the faults if a majority that is stuck had to serve. The check of liveness can decide by
     /// now, and each further round might wait as long.
-    pub fn give_up_on_majority(&self, took_ms: u64) -> bool {
+    pub(crate) fn give_up_on_majority(&self, took_ms: u64) -> bool {
         let problem = self.run.liveness().map(|_| Problem::Majority);
         self.suspect(problem.is_some());
         if problem.is_some() {
@@ -74,7 +74,7 @@ impl Health<'_> {
     }
 
     /// Waits until the followers of an idle cluster have caught up. Ends the faults if one does not.
-    pub fn await_idle_followers(&self, after_fault: u64, probes: &[&Probes<'_>]) {
+    pub(crate) fn await_idle_followers(&self, after_fault: u64, probes: &[&Probes<'_>]) {
         // A node may refuse to go on without what it had synced.
         let mut earlier =
             (self.run.plan.schedule.faults.iter()).filter(|fault| fault.id <= after_fault);

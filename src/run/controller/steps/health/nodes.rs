@@ -24,7 +24,7 @@ const ANSWERS_POLL: Duration = Duration::from_millis(POLL_MS / 5);
 impl Health<'_> {
     /// Records the nodes that do not serve, with their log tails. If no update succeeded, records all
     /// log tails.
-    pub fn await_nodes(&self, has_recovered: bool, injector: &Injector) -> Result<()> {
+    pub(crate) fn await_nodes(&self, has_recovered: bool, injector: &Injector) -> Result<()> {
         // Without probes, the recovery has shown all that there is to see.
         if self.run.cluster.groups.is_empty() && !has_recovered {
             return Ok(());
@@ -122,7 +122,7 @@ impl Health<'_> {
     }
 
     /// Waits until every node passes `[ready]`. Returns each node's error, if any.
-    pub fn await_readiness(
+    pub(crate) fn await_readiness(
         &self,
         except: &[&str],
         is_over: &(dyn Fn() -> bool + Sync),
@@ -154,7 +154,7 @@ impl Health<'_> {
 
     /// Waits until each node that has served the clients answers them in this round. Returns the
     /// standing of those for which no probe speaks.
-    pub fn await_answers(
+    pub(crate) fn await_answers(
         &self,
         is_excused: &dyn Fn(&str) -> bool,
         watch: &Watch,

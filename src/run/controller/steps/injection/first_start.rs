@@ -28,7 +28,7 @@ const POLL: Duration = Duration::from_millis(10);
 impl Injection<'_> {
     /// Starts the nodes under the faults of the first start, if there are any. Returns a note if the
     /// cluster does not form afterwards.
-    pub fn disturb_first_start(&self, injector: &mut Injector) -> Result<Option<Unformed>> {
+    pub(crate) fn disturb_first_start(&self, injector: &mut Injector) -> Result<Option<Unformed>> {
         let (schedule, _) = self.run.plan.schedule.split_at_first_start();
         let Some(Group { system, .. }) = self
             .run
@@ -106,7 +106,12 @@ impl Injection<'_> {
 ///
 /// # Errors
 /// Fails as an ordinary run would. The set-up is then to blame, and not the faults.
-pub fn control(plan: &Plan, folder: &RunFolder, mode: Mode, relaying: &Relaying) -> Result<()> {
+pub(crate) fn control(
+    plan: &Plan,
+    folder: &RunFolder,
+    mode: Mode,
+    relaying: &Relaying,
+) -> Result<()> {
     let plan = &Plan {
         schedule: Schedule::default(),
         images: None,

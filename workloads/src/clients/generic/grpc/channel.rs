@@ -37,7 +37,11 @@ pub(super) struct Channel {
 }
 
 impl Channel {
-    pub async fn open(connector: &Connector, address: SocketAddr, until: Instant) -> Result<Self> {
+    pub(crate) async fn open(
+        connector: &Connector,
+        address: SocketAddr,
+        until: Instant,
+    ) -> Result<Self> {
         let link = connect_in_time(connector, address, until).await?;
         let refusal = link.refusal();
         let scheme = if refusal.is_some() { "https" } else { "http" };
@@ -56,12 +60,12 @@ impl Channel {
     }
 
     /// Returns whether the server has neither closed it nor announced that.
-    pub fn is_ready(&mut self) -> bool {
+    pub(crate) fn is_ready(&mut self) -> bool {
         let context = &mut std::task::Context::from_waker(Waker::noop());
         matches!(self.sender.poll_ready(context), Poll::Ready(Ok(())))
     }
 
-    pub async fn call(
+    pub(crate) async fn call(
         &mut self,
         path: &str,
         headers: &[(String, String)],

@@ -4,7 +4,7 @@
 use super::*;
 
 /// Returns whether `one` precedes `other` in the same process.
-pub fn precedes(one: &Txn, other: &Txn) -> bool {
+pub(crate) fn precedes(one: &Txn, other: &Txn) -> bool {
     one.process == other.process && one.outcome == "ok" && one.ends < other.begins
 }
 
@@ -16,7 +16,7 @@ fn reads_of_others(txn: &Txn, objects: Objects) -> Vec<(u64, &[u64])> {
 }
 
 /// Returns whether a transaction's reads agree with its own earlier reads and writes.
-pub fn agrees_with_itself(txn: &Txn, objects: Objects) -> bool {
+pub(crate) fn agrees_with_itself(txn: &Txn, objects: Objects) -> bool {
     let mut own = State::new();
     let mut known = State::new();
     txn.acts.iter().all(|act| {
@@ -37,7 +37,7 @@ pub fn agrees_with_itself(txn: &Txn, objects: Objects) -> bool {
     })
 }
 
-pub fn wrote(txn: &Txn, key: u64, value: u64) -> bool {
+pub(crate) fn wrote(txn: &Txn, key: u64, value: u64) -> bool {
     let mut acts = txn.acts.iter();
     acts.any(|act| matches!(act, Act::Write(of, it) if (*of, *it) == (key, value)))
 }
@@ -160,7 +160,7 @@ fn is_legal(
 }
 
 /// Returns whether a guarantee holds, assuming that read committed holds.
-pub fn hold(txns: &[Txn], objects: Objects, model: Consistency) -> bool {
+pub(crate) fn hold(txns: &[Txn], objects: Objects, model: Consistency) -> bool {
     let acknowledged: Vec<&Txn> = txns.iter().filter(|txn| txn.outcome == "ok").collect();
     let is_whole = !matches!(
         model,

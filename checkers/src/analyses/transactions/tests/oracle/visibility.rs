@@ -21,7 +21,7 @@ struct Execution<'e> {
     reads: Vec<Observed>,
 }
 
-pub fn hold(txns: &[Txn], objects: Objects, model: Consistency) -> bool {
+pub(crate) fn hold(txns: &[Txn], objects: Objects, model: Consistency) -> bool {
     let is_coherent = |txn: &Txn| match model {
         MonotonicAtomicView | CursorStability | MonotonicView | MonotonicSnapshotRead => true,
         AwditReadCommitted => sees_own_writes(txn, objects),
