@@ -13,14 +13,12 @@ pub(crate) mod incidents;
 pub(crate) mod inside;
 pub(crate) mod messages;
 mod ordered;
-pub(crate) mod raft;
 pub(crate) mod roles;
 pub(crate) mod schedule;
 pub(crate) mod setup;
 pub(crate) mod stall;
 #[cfg(test)]
 mod tests;
-pub(crate) mod unavailable;
 pub(crate) mod versions;
 pub(crate) mod watch;
 

@@ -16,7 +16,6 @@ pub(crate) mod controller;
 pub(crate) mod debugger;
 #[cfg(target_os = "linux")]
 mod drivers;
-pub(crate) mod execution;
 #[cfg(target_os = "linux")]
 pub(crate) mod leftovers;
 #[cfg(target_os = "linux")]
@@ -43,10 +42,9 @@ use crate::judge::judgement::Judged;
 use crate::judge::outcome::Outcome;
 use crate::judge::violations::Violations;
 use crate::judge::{self, live};
-use crate::notice::Notice;
-use crate::plan::criteria;
+use crate::notice::{Failure, Notice, UnavailableFault};
 use crate::plan::format::Plan;
-use crate::plan::relocate;
+use crate::plan::{criteria, relocate};
 use crate::report;
 use crate::report::progress::{Outline, describe};
 use crate::store::boot::Boot;
@@ -225,4 +223,15 @@ fn judge_run(run: &Outcome) -> Result<(History, Judged)> {
             None => (history, judged),
         },
     )
+}
+
+/// How the execution of a plan went.
+#[derive(Debug, Default)]
+pub(crate) struct Execution {
+    /// Why the run failed to start or to finish.
+    pub failure: Option<Failure>,
+    /// The fault kinds that could not be injected.
+    pub unavailable: Vec<UnavailableFault>,
+    /// Whether the run stopped early on request.
+    pub stopped: bool,
 }

@@ -28,7 +28,7 @@ use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 
 use crate::peer::is_own_user;
 use crate::report::html::POLICY;
-use crate::store::withheld::Withheld;
+use crate::store::Withheld;
 use visitors::Visitor;
 
 const CHUNK_BYTES: u64 = 64 << 10;

@@ -21,19 +21,29 @@ mod masks;
 pub(crate) mod output;
 pub(crate) mod records;
 pub(crate) mod rewind;
-pub(crate) mod stack;
-pub(crate) mod withheld;
+use std::collections::{BTreeSet, HashMap};
 use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use histories::Encoding;
+use serde::{Deserialize, Serialize};
 use tempfile::NamedTempFile;
 
 use crate::plan::PlanError;
 use crate::plan::format::Plan;
 use crate::terminal::inert;
+
+/// The file of a run folder that lists them.
+const LIST: &str = "withheld.txt";
+
+/// Stands in the list until the secrets are masked, so that it stays there if the run is killed. As a
+/// pattern, it serves `tar --exclude-from` too.
+const UNMASKED: &str = "*/*";
+
+/// Its name in the run folder.
+pub(crate) const FILE: &str = "stack.json";
 
 /// The part of a run folder that has the logs of the user's own tests.
 pub(crate) const TESTS: &str = "tests";
@@ -373,6 +383,57 @@ fn timestamp() -> String {
     now.trim_end_matches('Z')
         .replace(['-', ':'], "")
         .replace('T', "-")
+}
+
+/// `stack.json`: the stack of the thread in which a deterministic run's failure showed.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Stack {
+    /// When it was taken, and what the thread did.
+    pub moment: String,
+    /// As gdb prints them, the innermost first.
+    pub frames: Vec<String>,
+}
+
+impl Stack {
+    pub(crate) fn read(run: &Path) -> Option<Self> {
+        serde_json::from_slice(&std::fs::read(run.join(FILE)).ok()?).ok()
+    }
+}
+
+/// The lists of the folders that were asked about.
+#[derive(Default)]
+pub(crate) struct Withheld(HashMap<PathBuf, BTreeSet<String>>);
+
+impl Withheld {
+    /// Returns whether a run around this file withholds it.
+    pub(crate) fn has(&mut self, file: &Path) -> bool {
+        file.ancestors().skip(1).any(|run| {
+            let list = self.0.entry(run.to_owned()).or_insert_with(|| read(run));
+            let name = file.strip_prefix(run).unwrap_or(file);
+            list.contains(UNMASKED) && is_foreign(name) || list.contains(&line(name))
+        })
+    }
+}
+
+fn read(run: &Path) -> BTreeSet<String> {
+    let text = fs::read_to_string(run.join(LIST)).unwrap_or_default();
+    text.lines().map(str::to_owned).collect()
+}
+
+fn line(name: &Path) -> String {
+    let steps = name.iter().map(|it| it.to_string_lossy());
+    Vec::from_iter(steps).join("/").escape_debug().to_string()
+}
+
+/// Returns whether a file of a run has what other programs wrote. The plan, the history and the
+/// reports never get a secret.
+fn is_foreign(name: &Path) -> bool {
+    name.iter().count() > 1 || is_raw(name) || name.extension().is_some_and(|it| it == "changes")
+}
+
+/// Returns whether a file is a log or a packet capture.
+fn is_raw(name: &Path) -> bool {
+    (name.extension()).is_some_and(|it| it == "log" || it == "pcapng" || it == "pcap")
 }
 
 #[cfg(test)]

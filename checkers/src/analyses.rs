@@ -15,7 +15,6 @@
 
 mod assumptions;
 mod bank;
-mod context;
 mod counter;
 mod descriptor;
 mod echo;
@@ -46,7 +45,7 @@ use crate::registry::{known, registry};
 use crate::results::Check;
 pub use assumptions::{Contention, assumptions, has_update};
 pub use bank::starting_balances;
-pub use context::AnalysisContext;
+pub use descriptor::AnalysisContext;
 use descriptor::Descriptor;
 pub(crate) use op::name_of;
 pub use positions::LivePositions;

@@ -25,24 +25,27 @@ mod shrink;
 pub(crate) mod sums;
 mod weaken;
 pub(crate) mod weaker;
-pub(crate) mod words;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use histories::{Operations, Outcome};
+use histories::{Operations, Outcome, Value};
 use rustc_hash::FxHashSet;
-
-pub(crate) use place::shortest_bad_prefix;
-use shrink::{Shrunk, Smallest};
 
 use crate::engines::dispatch::{self, Violation};
 use crate::engines::search::{self, Decision, Problem};
 use crate::engines::subject::Subject;
 use crate::engines::{oracle, registers};
-use crate::explain::words::{disagreement, name_of, violated};
 use crate::limits::Budget;
-use crate::model::Model;
+use crate::model::{Model, brief};
 use crate::results::{Check, CoreOperation, Counterexample};
+pub(crate) use place::shortest_bad_prefix;
+use shrink::{Shrunk, Smallest};
+
+/// The check's name.
+pub(crate) const NAME: &str = "linearizability";
+
+/// Says that work after the verdict used up its steps.
+pub(crate) const CUT_SHORT: &str = "cut short to save time (`check --all` takes longer)";
 
 /// How long the search for a core may take. It ends much sooner once any core is known.
 const TIME_MS_MAX: u64 = 3_000;
@@ -232,6 +235,25 @@ fn ask_oracle<M: Model>(problem: &Problem<'_, M>) -> Option<bool> {
         }
     }
     found
+}
+
+/// Returns the prefix for messages about one part.
+pub(crate) fn name_of(key: Option<&Value>) -> String {
+    match key {
+        None | Some(Value::Nil) => String::new(),
+        // The key of joined parts is a list of their keys.
+        Some(key) => format!("key {}: ", brief(&key.to_string())),
+    }
+}
+
+/// Returns the result for a violation.
+pub(crate) fn violated(reason: String) -> Check {
+    Check::invalid(NAME, reason)
+}
+
+/// Returns the result for a disagreement between engines.
+pub(crate) fn disagreement(reason: String) -> Check {
+    Check::unknown(NAME, reason).with_hint("this is a defect of the checker: please report it")
 }
 
 #[cfg(test)]

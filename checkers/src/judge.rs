@@ -2,25 +2,24 @@
 //! combines the results and explains a violation.
 
 mod parts;
-mod proposals;
 
+use std::hash::Hash;
 use std::time::Instant;
 
 use basics::Named;
-use histories::Operations;
+use histories::{Operations, Value};
 use rustc_hash::FxHashSet;
 
 use crate::engines::dispatch::{Conclusion, Violation};
+use crate::engines::replay::{Replayed, replay};
 use crate::engines::subject::Subject;
 use crate::engines::witness::LogOrder;
 use crate::engines::{columns, elements, normalise};
-use crate::explain;
-use crate::explain::weaker;
-use crate::explain::words::{CUT_SHORT, NAME, disagreement, name_of};
+use crate::explain::{self, CUT_SHORT, NAME, disagreement, name_of, weaker};
 use crate::limits::{Budget, Cancel, Exhausted, Limits};
 use crate::model::erased::Erased;
-use crate::model::{Model, ModelError};
-use crate::models::descriptor::FEWER_CLIENTS;
+use crate::model::{Model, ModelError, Proposal};
+use crate::models::FEWER_CLIENTS;
 use crate::models::{InitialError, ModelKind, ModelOptions};
 use crate::results::{Check, Counterexample};
 use crate::words::amount;
@@ -322,6 +321,38 @@ fn progress<Op: Clone + Eq + std::hash::Hash>(
         "{key}linearizable as far as {returned} of {total} operations have ended{}",
         stuck.unwrap_or_default()
     )
+}
+
+/// What the proposals are good for. A wrong one only costs time.
+struct Proposals<'p, Op> {
+    /// The keys of the parts whose proposed order is a linearization.
+    pub explained: FxHashSet<Option<&'p Value>>,
+    /// A part that is said to have none.
+    pub suspect: Option<&'p Subject<Op>>,
+}
+
+impl<'p, Op: Clone + Eq + Hash> Proposals<'p, Op> {
+    pub(crate) fn of<M: Model<Op = Op>>(model: &M, subjects: &'p [Subject<Op>]) -> Self {
+        let (mut explained, mut suspect) = (FxHashSet::default(), None);
+        let histories = Vec::from_iter(subjects.iter().map_while(|subject| match subject {
+            Subject::Part(part) if model.is_external() => Some(part.intervals()),
+            _ => None,
+        }));
+        let proposals = model.propose(&histories);
+        for ((subject, history), proposal) in subjects.iter().zip(&histories).zip(proposals) {
+            match proposal {
+                Proposal::Order(order) => {
+                    let initial = model.initial(subject.key());
+                    if replay(model, &initial, history, &order) == Replayed::Explains {
+                        explained.insert(subject.key());
+                    }
+                }
+                Proposal::Refuted => suspect = suspect.or(Some(subject)),
+                Proposal::Undecided => {}
+            }
+        }
+        Proposals { explained, suspect }
+    }
 }
 
 #[cfg(test)]

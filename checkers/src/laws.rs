@@ -27,22 +27,21 @@
 //! ```
 
 mod case;
-mod effort;
 mod law;
 mod report;
 mod samples;
 mod states;
 mod timed;
-mod trial;
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use histories::Operation;
 use seeds::{Purpose, Stream};
 
 use crate::model::Model;
-pub use effort::Effort;
 pub use law::Law;
 pub use report::{LawViolation, Report};
-use trial::{Trial, caught};
+use samples::Group;
 
 /// Tests a model against the laws, on histories generated from the samples.
 ///
@@ -79,3 +78,64 @@ pub fn check<M: Model>(
 
 #[cfg(test)]
 pub(crate) mod tests;
+
+/// The seed and the size limits of a test.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Effort {
+    /// The random seed. The same seed gives the same cases.
+    pub seed: u64,
+    /// The maximum number of parts to test, among those in the samples.
+    pub parts_max: usize,
+    /// The maximum number of operations to test per part.
+    pub operations_max: usize,
+    /// The maximum number of states to generate per part.
+    pub states_max: usize,
+    /// The number of histories to generate per part, for the laws about histories.
+    pub histories: u64,
+    /// The maximum number of operations in such a history. The oracle's limit also applies.
+    pub history_operations_max: usize,
+}
+
+impl Default for Effort {
+    fn default() -> Self {
+        Effort {
+            seed: 1,
+            parts_max: 4,
+            operations_max: 48,
+            states_max: 120,
+            histories: 1_000,
+            history_operations_max: 7,
+        }
+    }
+}
+
+/// A test of the laws on one part of the system.
+struct Trial<'a, M: Model> {
+    pub model: &'a M,
+    pub group: &'a Group<M::Op>,
+    /// The operations of the group's entries.
+    pub ops: &'a [&'a M::Op],
+    pub effort: &'a Effort,
+    pub report: &'a mut Report,
+    pub chance: &'a mut Stream,
+}
+
+impl<M: Model> Trial<'_, M> {
+    fn below(&mut self, bound: usize) -> usize {
+        self.chance.below(bound as u64) as usize
+    }
+
+    fn any<'s, T>(&mut self, all: &'s [T]) -> &'s T {
+        &all[self.below(all.len())]
+    }
+}
+
+/// Runs `call`, and describes a panic in it as one of `what`.
+fn caught<T>(what: &str, call: impl FnOnce() -> T) -> Result<T, String> {
+    // Unwind safety: the test stops after a panic, so no half-updated state is used.
+    catch_unwind(AssertUnwindSafe(call)).map_err(|payload| {
+        let text = payload.downcast_ref::<&str>().copied();
+        let text = text.or_else(|| payload.downcast_ref::<String>().map(String::as_str));
+        format!("{what} panicked: {}", text.unwrap_or("without a message"))
+    })
+}

@@ -5,8 +5,6 @@
 //! changed are rechecked. Checks are spaced so that their total cost is a small multiple of one
 //! check of the whole history.
 
-mod findings;
-mod limits;
 mod part;
 #[cfg(test)]
 mod tests;
@@ -17,10 +15,10 @@ use rustc_hash::FxHashMap;
 use crate::model::erased::Erased;
 use crate::model::{Model, ModelError};
 use crate::models::{InitialError, ModelOptions};
-
-pub use findings::{LiveUndecided, LiveViolation};
-pub use limits::{LiveLimit, LiveLimits};
 use part::Parts;
+
+/// The maximum number of undecided parts to list. Further ones are only counted.
+const UNDECIDED_NAMED_MAX: usize = 10;
 
 /// The minimum number of completions between automatic checks.
 const OPERATIONS_PER_CHECK_MIN: usize = 256;
@@ -239,4 +237,86 @@ fn point(event: &Event) -> Point {
         index: event.index,
         time_ns: event.time_ns,
     }
+}
+
+/// An operation whose completion makes the history non-linearizable.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct LiveViolation {
+    /// The operation's part (key), or `None` if the history is checked as a whole.
+    pub part: Option<Value>,
+    /// The operation. Its completion (`ended`) ends the shortest non-linearizable prefix.
+    pub operation: Operation,
+}
+
+/// A part of the history that was given up.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct LiveUndecided {
+    /// The part's key, or `None` for the whole history.
+    pub part: Option<Value>,
+    /// The reason for giving up.
+    pub limit: LiveLimit,
+    /// The events before this one are decided.
+    pub at: Point,
+}
+
+#[derive(Debug, Default)]
+struct Findings {
+    pub checked_through: Option<Point>,
+    pub violation: Option<LiveViolation>,
+    pub violations: u64,
+    pub undecided: Vec<LiveUndecided>,
+    pub undecided_parts: u64,
+}
+
+impl Findings {
+    pub(crate) fn give_up(&mut self, part: Option<Value>, limit: LiveLimit) {
+        self.undecided_parts += 1;
+        if self.undecided.len() < UNDECIDED_NAMED_MAX {
+            let at = self.checked_through.unwrap_or_default();
+            self.undecided.push(LiveUndecided { part, limit, at });
+        }
+    }
+}
+
+/// Resource limits for a live check.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct LiveLimits {
+    /// Steps that a search of one part may take for each of its operations.
+    pub nodes_per_return_max: u64,
+    /// The memory limit for retained operations, in bytes.
+    pub memory_bytes: u64,
+    /// The maximum number of idle parts to retain. Beyond it, the least recently used parts are
+    /// evicted. The check gives up on an evicted part that is used again.
+    pub resting_parts_max: usize,
+}
+
+impl Default for LiveLimits {
+    /// 65,536 steps, 256 MiB, 4,096 parts.
+    fn default() -> Self {
+        LiveLimits {
+            nodes_per_return_max: 1 << 16,
+            memory_bytes: 256 << 20,
+            resting_parts_max: 1 << 12,
+        }
+    }
+}
+
+/// Why a part of the history was given up.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, thiserror::Error)]
+pub enum LiveLimit {
+    /// [`LiveLimits::nodes_per_return_max`] was reached.
+    #[error("too many possible orders of the pending operations")]
+    Work,
+    /// [`LiveLimits::memory_bytes`] was reached.
+    #[error("too much memory")]
+    Memory,
+    /// An operation touches several parts, and some of them were evicted.
+    #[error("an operation touches several keys")]
+    TiedParts,
+    /// [`LiveLimits::resting_parts_max`] was reached, and the part was evicted.
+    #[error("used again after being idle too long")]
+    Forgotten,
+    /// Two algorithms contradict each other.
+    #[error("a defect of the model or of the checker")]
+    Defect,
 }

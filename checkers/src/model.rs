@@ -3,11 +3,9 @@
 pub(crate) mod erased;
 mod error;
 mod hints;
-mod interval;
 pub(crate) mod numbered;
 mod recorded;
 mod view;
-mod words;
 
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -16,11 +14,12 @@ use histories::{Operation, Value};
 
 pub use error::ModelError;
 pub use hints::{Marks, Monitored, Moves, Proposal, Touches};
-pub use interval::Interval;
 pub use recorded::NilReads;
 pub(crate) use recorded::{Recorded, is_blank, is_done, is_known, key_of, require_no_argument};
 pub use view::{Access, RegisterView};
-pub(crate) use words::{brief, show};
+
+/// Messages abbreviate values longer than this many characters.
+const BRIEF_MAX: usize = 60;
 
 /// A sequential specification: an initial state and a pure step.
 ///
@@ -351,4 +350,32 @@ pub trait Model: Send + Sync {
     /// Tells the model that the general search has tried every order of a part, in vain.
     #[doc(hidden)]
     fn refuted(&self, _part: Option<&Value>) {}
+}
+
+/// An operation and its interval.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Interval<Op> {
+    /// The operation.
+    pub op: Op,
+    /// The invocation time. Only the relative order of times matters.
+    pub begins: u64,
+    /// The completion time. `None` if it may take effect at any time after `begins`, or never.
+    pub ends: Option<u64>,
+}
+
+/// Abbreviates a long value for a message, keeping its start and end.
+pub(crate) fn brief(text: &str) -> String {
+    let count = text.chars().count();
+    if count <= BRIEF_MAX {
+        return text.to_owned();
+    }
+    let half = BRIEF_MAX / 2 - 1;
+    let head: String = text.chars().take(half).collect();
+    let tail: String = text.chars().skip(count - half).collect();
+    format!("{head}…{tail}")
+}
+
+/// Formats a value for a message, abbreviated if it is long.
+pub(crate) fn show(value: &Value) -> String {
+    brief(&value.to_string())
 }

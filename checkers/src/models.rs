@@ -5,10 +5,8 @@ mod append_list;
 pub(crate) mod bank;
 mod container;
 mod counter;
-pub(crate) mod descriptor;
 mod fenced_lock;
 mod fifo_queue;
-mod initial;
 mod kv;
 mod monitors;
 mod multi_register;
@@ -27,39 +25,49 @@ use histories::Value;
 use thiserror::Error;
 
 pub use self::append_list::AppendList;
+#[cfg(test)]
+pub(crate) use self::append_list::AppendListOp;
 pub use self::bank::Bank;
+#[cfg(test)]
+pub(crate) use self::bank::BankOp;
 pub use self::counter::Counter;
 pub(crate) use self::counter::CounterOp;
-pub use self::descriptor::Object;
 pub use self::fenced_lock::FencedLock;
+#[cfg(test)]
+pub(crate) use self::fenced_lock::FencedLockOp;
 pub use self::fifo_queue::FifoQueue;
-pub use self::initial::InitialError;
+#[cfg(test)]
+pub(crate) use self::fifo_queue::FifoQueueOp;
 pub use self::kv::Kv;
+#[cfg(test)]
+pub(crate) use self::kv::KvOp;
 pub use self::multi_register::MultiRegister;
+#[cfg(test)]
+pub(crate) use self::multi_register::Transaction;
 pub use self::mutex::Mutex;
 pub(crate) use self::mutex::MutexOp;
 pub(crate) use self::owner::Owner;
 pub use self::priority_queue::PriorityQueue;
+#[cfg(test)]
+pub(crate) use self::priority_queue::PriorityQueueOp;
 pub use self::reentrant_mutex::ReentrantMutex;
+#[cfg(test)]
+pub(crate) use self::reentrant_mutex::ReentrantMutexOp;
 pub use self::register::Register;
 pub(crate) use self::register::RegisterOp;
 pub use self::set::Set;
 pub(crate) use self::set::{Element, SetOp};
 pub use self::stack::Stack;
+#[cfg(test)]
+pub(crate) use self::stack::StackOp;
 pub(crate) use self::versioned_register::VersionedOp;
 pub use self::versioned_register::VersionedRegister;
-#[cfg(test)]
-pub(crate) use self::{
-    append_list::AppendListOp, bank::BankOp, fenced_lock::FencedLockOp, fifo_queue::FifoQueueOp,
-    kv::KvOp, multi_register::Transaction, priority_queue::PriorityQueueOp,
-    reentrant_mutex::ReentrantMutexOp, stack::StackOp,
-};
-
 use crate::model::NilReads;
 use crate::model::erased::Erased;
 use crate::registry::{known, registry};
-use descriptor::Descriptor;
-use initial::or_nil;
+
+/// The advice for a model whose histories get no easier in any other way.
+pub(crate) const FEWER_CLIENTS: &str = "fewer clients at once and fewer unknown outcomes";
 
 registry! {
     /// A built-in model.
@@ -186,6 +194,90 @@ impl ModelOptions {
             nil_reads: self.nil_reads,
             with_cas,
         })
+    }
+}
+
+/// The properties of a built-in model. None has a default.
+pub(crate) struct Descriptor {
+    /// The name on the command line.
+    pub name: &'static str,
+    /// Builds the model from its initial value.
+    pub build: fn(Option<&Value>, NilReads) -> Result<Erased, InitialError>,
+    pub object: Object,
+    /// Whether the operations of different keys can be checked apart.
+    pub is_by_key: bool,
+    /// Whether a report may count the model's parts as keys.
+    pub are_parts_keys: bool,
+    /// The operations that never change the state. All others count as updates.
+    pub reads: &'static [&'static str],
+    /// Completes "record a history with …", the advice after an undecided check.
+    pub easier: &'static str,
+}
+
+/// What the operations of a model or an analysis act on. It tells how to read the histories of
+/// other tools.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Object {
+    /// A value that is read and replaced.
+    Register,
+    /// Elements whose order a read shows.
+    List,
+    /// Elements without an order.
+    Set,
+    /// Elements that are enqueued and dequeued.
+    Queue,
+    /// A sum.
+    Counter,
+    /// Accounts with balances.
+    Bank,
+    /// A lock.
+    Lock,
+    /// A request that comes back.
+    Echo,
+    /// Something that other tools have no convention for.
+    Other,
+}
+
+/// An initial value that a model cannot start from.
+#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[error("the model {model} cannot start from {initial} (hint: give {expected})")]
+pub struct InitialError {
+    /// The model.
+    pub model: &'static str,
+    /// The rejected value.
+    pub initial: String,
+    /// A description of the accepted values.
+    pub expected: &'static str,
+}
+
+impl From<InitialError> for basics::Error {
+    fn from(error: InitialError) -> Self {
+        let (model, initial) = (error.model, error.initial);
+        basics::Error::usage(format!("the model {model} cannot start from {initial}"))
+            .with_hint(format!("give {}", error.expected))
+    }
+}
+
+fn or_nil(initial: Option<&Value>) -> Value {
+    initial.cloned().unwrap_or_default()
+}
+
+/// Converts an initial value with `parse`, which returns `None` if it is not as `expected`. No
+/// value, or nil, gives the default.
+fn parse_initial<T: Default>(
+    model: &'static str,
+    initial: Option<&Value>,
+    expected: &'static str,
+    parse: impl FnOnce(&Value) -> Option<T>,
+) -> Result<T, InitialError> {
+    match initial {
+        None | Some(Value::Nil) => Ok(T::default()),
+        Some(value) => parse(value).ok_or_else(|| InitialError {
+            model,
+            initial: value.to_string(),
+            expected,
+        }),
     }
 }
 

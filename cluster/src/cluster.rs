@@ -2,13 +2,11 @@
 
 mod clock_watcher;
 mod disks;
-mod images;
 mod patience;
 pub(crate) mod replacements;
 mod simulated;
 mod supervisor;
 mod target;
-mod traffic;
 pub(crate) mod versions;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,9 +19,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use faults::target::DiskModel;
-use faults::{
-    CLIENTS, Clock, Distortion, Name, Target, TargetError, Unavailable,
-};
+use faults::{CLIENTS, Clock, Distortion, Name, Target, TargetError, Unavailable};
 use histories::Value;
 
 use crate::cluster::clock_watcher::ClockWatcher;

@@ -1,7 +1,6 @@
 //! Recognises the reports that runtimes and sanitizers print: panics, failed assertions, uncaught
 //! exceptions, memory errors and data races.
 
-mod errors;
 mod formats;
 mod reader;
 #[cfg(test)]
@@ -10,13 +9,14 @@ pub mod threads;
 
 use std::collections::BTreeSet;
 use std::fmt;
+use std::sync::LazyLock;
 
-pub use errors::errors_in;
-use faults::kinds::FaultError;
-pub use formats::{pattern_for, without_variables};
+use faults::kinds::FaultError::{self, *};
 use histories::envelope;
+use regex::bytes::{RegexSet, RegexSetBuilder};
 use serde::{Deserialize, Serialize};
 
+pub use formats::{pattern_for, without_variables};
 pub use reader::{Reader, Report};
 pub(crate) use reader::{last_exception, last_report};
 
@@ -180,4 +180,33 @@ pub fn quoted(lines: &[String]) -> String {
             false => is_shown(at - 1).then(|| "…".to_owned()),
         });
     shown.map(|line| format!("\n  | {line}")).collect()
+}
+
+/// How runtimes and libraries word the errors that faults cause.
+#[rustfmt::skip]
+const WORDINGS: [(&str, &[FaultError]); 8] = [
+    (r"input/output error|\bi/o error|\bEIO\b|(?:errno|os error|error number)[ :=]*5\b", &[Io]),
+    (r"no space left|ENOSPC|disk (?:is )?full|(?:not enough|insufficient|out of) (?:disk )?space|(?:errno|os error|error number)[ :=]*28\b", &[NoSpace]),
+    (r"out.?of.?memory|insufficient memory|cannot allocate memory|memory allocation of|bad_alloc|\bMemoryError|ENOMEM|can't start new thread|pthread_create failed", &[NoMemory]),
+    (r"too many open files|no file descriptors available|EMFILE|(?:errno|os error|error number)[ :=]*24\b", &[NoDescriptors]),
+    (r"no such host|name resolution|name or service not known|UnknownHost|gaierror|getaddrinfo|\bEAI_|server misbehaving|SERVFAIL|(?:cannot|could not|failed to|unable to) (?:resolve|look ?up|translate host)", &[NoName, Unreachable]),
+    (r"connection (?:refused|reset|closed)|\bECONN|is unreachable|no route to host|timed out|i/o timeout|deadline exceeded|no leader", &[Unreachable]),
+    (r"checksum|\bcrc|corrupt|damaged|truncated|malformed|unexpected ?(?:eof|end of)|bad magic|no such file|ENOENT|FileNotFound", &[Damage]),
+    // A mapped file has no call that could fail. The JVM turns the signal into an error.
+    (r"SIGBUS|bus error|fault occurred in an? (?:recent )?unsafe memory access", &[Io, NoSpace, Damage]),
+];
+
+/// Returns the errors that a text names.
+pub fn errors_in(text: &str) -> BTreeSet<FaultError> {
+    static ALL: LazyLock<RegexSet> = LazyLock::new(|| {
+        let built = RegexSetBuilder::new(WORDINGS.map(|(wording, _)| wording))
+            .unicode(false)
+            .case_insensitive(true)
+            .build();
+        built.expect("the tests use each pattern")
+    });
+    let text = text.as_bytes();
+    let matches = ALL.is_match(text).then(|| ALL.matches(text));
+    let named = matches.into_iter().flatten().flat_map(|at| WORDINGS[at].1);
+    named.copied().collect()
 }

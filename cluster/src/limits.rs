@@ -8,20 +8,20 @@
 use std::io;
 use std::process::Command;
 use std::sync::Arc;
+use std::time::Instant;
 
 use faults::{LimitShown, Resource};
 use histories::Value;
 
+use crate::process::scope::{Process, Scope};
 use cgroup::{Controller, Group};
 use cpu::CpuLimit;
-use limited::{Limited, number};
 use soft::{Soft, SoftLimit};
 
 pub(crate) mod cgroup;
 pub(crate) mod cpu;
 pub(crate) mod gate;
 pub(crate) mod janitor;
-pub(crate) mod limited;
 mod soft;
 
 /// A node's active limits. This state outlives the node's processes.
@@ -230,4 +230,40 @@ fn memory_group(node: &Limited<'_>, headroom_kib: u64) -> Option<Group> {
         .limit_memory(headroom_kib)
         .and_then(|()| group.add_all(|| node.processes()));
     group.keep_if(limited)
+}
+
+/// The node that a limit applies to.
+pub(crate) struct Limited<'a> {
+    pub name: &'a str,
+    /// The token for cgroup names. Without it no cgroups are created.
+    pub token: Option<&'a str>,
+    /// Its processes, while it runs.
+    pub scope: Option<&'a Scope>,
+    /// Its count of unexpected exits.
+    pub exit_count: u64,
+}
+
+impl Limited<'_> {
+    fn processes(&self) -> io::Result<Vec<Process>> {
+        self.scope.map_or(Ok(Vec::new()), Scope::processes)
+    }
+
+    /// Returns a copy for a second limit. If the first limit's `group` is exclusive, the copy has
+    /// no token, so that the processes are not moved out of that group.
+    fn for_second_limit(&self, group: Option<&Group>) -> Self {
+        let must_stay = group.is_some_and(Group::is_exclusive);
+        Limited {
+            token: self.token.filter(|_| !must_stay),
+            ..*self
+        }
+    }
+}
+
+/// Converts a count to an evidence value.
+fn number(count: u64) -> Value {
+    Value::Int(i64::try_from(count).unwrap_or(i64::MAX))
+}
+
+fn elapsed_ms(since: Instant) -> u64 {
+    u64::try_from(since.elapsed().as_millis()).unwrap_or(u64::MAX)
 }

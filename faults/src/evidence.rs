@@ -3,21 +3,18 @@
 //! A history stores both as a [`Value`]. The types here name the parts that are read again. They
 //! ignore other fields, and accept what earlier releases recorded.
 
-mod gaps;
 mod losses;
-mod reordered;
+
+use std::fmt;
 
 use histories::{Fault, FaultSpan, Value, from_value};
 use serde::{Deserialize, Serialize};
-
-pub use gaps::DiskGap;
-pub use losses::{Losses, NameChange};
-pub use reordered::{FileChange, Reordered};
 
 use crate::aim::Shape;
 use crate::kinds::Kind;
 use crate::kinds::common::members::{REJOINS_EMPTY, Reported};
 use crate::target::{Arming, FileAccess, FileOperation, Name, Part};
+pub use losses::{Losses, NameChange};
 
 /// The recorded parameters of a fault, with the choices that were made when it began.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
@@ -180,4 +177,73 @@ pub(crate) fn entries(evidence: &Value) -> impl Iterator<Item = (&str, &Value)> 
     nodes
         .iter()
         .filter_map(|(node, found)| Some((node.as_text()?, found)))
+}
+
+/// Something that ext4 would have done, and a node's disk did not.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum DiskGap {
+    /// It refused to make a file without a name.
+    Tmpfile,
+    /// It refused an extended attribute.
+    Attributes,
+    /// It refused a flag of renameat2(2).
+    RenameFlags,
+    /// It refused a mode of fallocate(2).
+    FallocateMode,
+    /// The calls that the kernel keeps from it could not be relayed. The node need not have made any.
+    NoRelay,
+}
+
+impl fmt::Display for DiskGap {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            DiskGap::Tmpfile => "refused O_TMPFILE",
+            DiskGap::Attributes => "refused extended attributes (xattr)",
+            DiskGap::RenameFlags => "refused RENAME_EXCHANGE or RENAME_WHITEOUT",
+            DiskGap::FallocateMode => "refused fallocate(2) with COLLAPSE_RANGE or INSERT_RANGE",
+            DiskGap::NoRelay => {
+                "got no seccomp listener, so sync(2) and syncfs(2) made nothing durable"
+            }
+        })
+    }
+}
+
+/// The changes that a power failure lost, and a later one that it kept.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Reordered {
+    /// The first few changes that were lost before `kept`, in their order.
+    pub lost: Vec<FileChange>,
+    /// How many more were lost.
+    pub others: u64,
+    /// The last unsynced change that reached the disk, if it is later than a lost one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kept: Option<FileChange>,
+    /// Whether anything was synced after the first lost change.
+    pub has_later_sync: bool,
+}
+
+/// One change of a node's files. Paths are relative to the data directory.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[allow(missing_docs, reason = "the variants explain their fields")]
+pub enum FileChange {
+    /// A write of `bytes` bytes at `offset`.
+    Write {
+        path: String,
+        offset: u64,
+        bytes: u64,
+    },
+    /// A part of the write at `write_offset`. It has `bytes` bytes, and begins at `offset`.
+    Part {
+        path: String,
+        offset: u64,
+        bytes: u64,
+        write_offset: u64,
+    },
+    /// The new length of a file.
+    Length { path: String, bytes: u64 },
+    /// A change to a folder.
+    Name(NameChange),
 }

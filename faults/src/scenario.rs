@@ -10,7 +10,6 @@ mod disks;
 mod draw;
 mod elections;
 mod files;
-mod hangs;
 mod holders;
 mod logs;
 mod members;
@@ -380,7 +379,7 @@ scenarios! {
         with [] and [], nodes 1..=ANY,
         load Any, aim FaultTookEffect;
     /// The leader's disk hangs, while it still sends heartbeats.
-    HungLeaderDisk = "hung-leader-disk", hangs::hung_leader_disk,
+    HungLeaderDisk = "hung-leader-disk", disks::hung_leader_disk,
         with [SlowFsync] and [], nodes 3..=ANY,
         load Any, aim FaultTookEffect;
 }

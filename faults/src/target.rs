@@ -2,38 +2,29 @@
 
 mod administration;
 mod disks;
-mod failpoints;
 #[cfg(test)]
 pub(crate) mod fake;
 mod files;
-mod names;
 mod network;
-mod reordering;
-mod threads;
-mod versions;
 
+use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use histories::Value;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantArray};
 
+use crate::evidence::FailpointHit;
+use crate::names::by_name;
 pub use administration::{
     Commands, Job, JoinOrder, Membership, Part, Purpose, Replacements, no_commands, no_replacements,
 };
 pub use disks::{Crash, Damage, DiskModel, DiskRule, Disks, Spot};
-pub use failpoints::{Arming, Failpoints, no_failpoints};
-pub use files::{Census, FileAccess, FileOperation, Harm, Trap};
-pub use names::{Names, no_names};
-pub use network::CountedCuts;
+pub use files::{Census, FileAccess, FileOperation, Harm, Reordering, Trap};
 pub use network::{
-    Checksums, Delays, Distribution, Link, Network, NetworkAbility, Rule, RuleCounts, Treatment,
+    Checksums, CountedCuts, Delays, Distribution, Link, Network, NetworkAbility, Rule, RuleCounts,
+    Treatment,
 };
-pub use reordering::Reordering;
-pub use threads::{Threads, no_threads};
-pub use versions::{Versions, no_versions};
-
-use crate::names::by_name;
 
 /// The name of a node, or of another port of the network such as [`CLIENTS`].
 pub type Name = Arc<str>;
@@ -292,5 +283,114 @@ impl From<basics::Error> for TargetError {
 impl From<TargetError> for basics::Error {
     fn from(error: TargetError) -> Self {
         basics::Error::failed(error)
+    }
+}
+
+/// What a failpoint is to do, once.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Arming {
+    /// The point's name.
+    pub point: String,
+    /// The pass at which it acts, counting from 1.
+    pub nth: u64,
+    /// How long it sleeps, in milliseconds. `None` makes it panic.
+    pub sleep_ms: Option<u64>,
+}
+
+/// The failpoints of the nodes. Each arming belongs to a node and a fault.
+pub trait Failpoints {
+    /// Returns the points' names, in order. There is at least one.
+    fn points(&self) -> &[String];
+
+    /// Returns the variable that arms a node as it should be now, if only a start can arm it.
+    fn variable(&self, node: &str) -> Option<(&'static str, String)>;
+
+    /// Arms a point. If this returns an error, the point may still be armed.
+    fn arm(&self, node: &str, fault: u64, arming: &Arming) -> Result<(), TargetError>;
+
+    /// Returns whether the point is known to have acted.
+    fn has_fired(&self, node: &str, fault: u64) -> bool;
+
+    /// Disarms the point. Returns `false` if a running process may still have it armed.
+    fn disarm(&self, node: &str, fault: u64, can_answer: bool) -> bool;
+
+    /// Returns what a disarmed point did, and forgets it. Returns `None` if it was not armed.
+    fn take_hit(&self, node: &str, fault: u64) -> Option<FailpointHit>;
+}
+
+/// Returns the error for a system that declares no failpoints.
+pub fn no_failpoints() -> Unavailable {
+    Unavailable {
+        cause: "the system's definition has no failpoints".into(),
+        remedy: "add a table [failpoints] to it (see `whitewater docs inside`)".into(),
+    }
+}
+
+/// The name service of the nodes.
+pub trait Names {
+    /// Makes the node's lookups of other nodes fail, until this fault restores them.
+    fn fail_lookups(&self, node: &str, fault: u64) -> Result<(), TargetError>;
+
+    /// Ends this fault's failures, and returns how many lookups it has failed. Those of other faults
+    /// go on.
+    fn restore_lookups(&self, node: &str, fault: u64) -> Result<u64, TargetError>;
+
+    /// Checks that a node can have another address.
+    fn can_move(&self) -> Result<(), Unavailable>;
+
+    /// Gives a node that is down another address for good, and points its name there. Returns the
+    /// old address, and the one that its machine uses now.
+    fn move_node(&self, node: &str) -> Result<(Ipv4Addr, Ipv4Addr), TargetError>;
+}
+
+/// Returns the error for nodes whose names Whitewater does not serve.
+pub fn no_names() -> Unavailable {
+    Unavailable {
+        cause: "Whitewater serves the nodes' names only in the sandbox".into(),
+        remedy: "run without --plain, --hosts and --docker".into(),
+    }
+}
+
+/// Decides which threads of the nodes run.
+pub trait Threads {
+    /// Holds back the thread that makes the node's nth system call from now, before that call.
+    fn hold(&self, node: &str, fault: u64, nth: u64) -> Result<(), TargetError>;
+
+    /// Lets it run on. Returns `{"thread" "raft", "call" "fsync", "held_ms" 900}`, or nil if the node
+    /// made too few calls.
+    fn release(&self, node: &str, fault: u64) -> Result<Value, TargetError>;
+}
+
+/// Returns the error for nodes whose threads the kernel schedules.
+pub fn no_threads() -> Unavailable {
+    Unavailable {
+        cause: "the kernel decides which threads run".into(),
+        remedy: "run with --deterministic".into(),
+    }
+}
+
+/// The versions of their program that nodes can run.
+pub trait Versions {
+    /// Returns the version names, oldest first. Nodes start on the oldest, and each upgrade moves
+    /// to the next.
+    fn names(&self) -> Vec<String>;
+
+    /// Selects the version for future starts of this node. Running processes are not affected.
+    fn choose(&self, node: &str, version: &str) -> Result<(), TargetError>;
+
+    /// Waits up to `wait_ms` for the node to serve, then describes its running program.
+    ///
+    /// Returns the version, with the pid and program that the kernel reports:
+    /// `{"version" "3.5.1", "pid" 412, "program" "/usr/bin/etcd"}`, or `nil` if the node is down.
+    fn running(&self, node: &str, wait_ms: u64) -> Result<Value, TargetError>;
+}
+
+/// Returns the error for a system that has only one version.
+pub fn no_versions() -> Unavailable {
+    Unavailable {
+        cause: "the nodes have one version of their program".into(),
+        remedy: "name two or more, the oldest first: --binary OLD=FILE --binary NEW=FILE, or \
+                 [versions] in the system's definition (see `whitewater docs upgrades`)"
+            .into(),
     }
 }

@@ -10,8 +10,8 @@ use crate::exit::Exit;
 use crate::options::OutputArgs;
 use crate::search::campaign::options::SummaryArgs;
 use crate::search::merge;
+use crate::search::nightly;
 use crate::search::nightly::reports::Reports;
-use crate::search::nightly::results;
 use crate::store::output::Outputs;
 
 /// The options of `merge`.
@@ -43,7 +43,7 @@ pub(crate) fn merge(args: &MergeArgs) -> Result<Exit> {
     Reports::claim(outputs.creating(&args.out), junit, page)?;
     let (mut merged, sources) = merge::gather(&args.sources)?;
     merged.allow_untried(args.results.untried);
-    results::judge(&mut merged, &args.results)?;
+    nightly::judge(&mut merged, &args.results)?;
     let out = merge::create_folder(&args.out, args.junit.is_none())?;
     let reports = Reports::beside(&out, junit, page)?;
     merge::collect_evidence(&mut merged, &sources, &out);

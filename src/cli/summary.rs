@@ -14,8 +14,8 @@ use crate::report::screen::Extent;
 use crate::search::campaign::Summary;
 use crate::search::campaign::options::SummaryArgs;
 use crate::search::campaign::report;
+use crate::search::nightly;
 use crate::search::nightly::reports::Reports;
-use crate::search::nightly::results;
 
 /// Writes, prints and uploads the summary. Returns the command's exit code.
 pub(crate) fn publish(
@@ -38,7 +38,7 @@ pub(crate) fn publish(
             .iter()
             .for_each(|it| annotate(it));
     }
-    complaints.extend(results::upload(summary, folder, args).err());
+    complaints.extend(nightly::upload(summary, folder, args).err());
     for complaint in &complaints {
         remark(complaint.to_string());
     }

@@ -14,7 +14,7 @@ use flate2::bufread::MultiGzDecoder;
 use histories::records::{PREAMBLE_BYTES_MAX, is_binary};
 use walkdir::WalkDir;
 
-use crate::notes::raft::{BrokenRule, RaftTrace};
+use crate::notes::ending::{BrokenRule, RaftTrace};
 
 /// How many violations of one rule are kept.
 const VIOLATIONS_MAX: u64 = 20;

@@ -9,7 +9,6 @@ mod data;
 mod fate;
 mod finding;
 mod invariant;
-mod line;
 mod outage;
 mod progress;
 mod quotes;
@@ -37,8 +36,8 @@ pub(crate) use cause::UNKNOWN;
 pub(crate) use cause::{Cause, diagnose};
 pub(crate) use finding::Finding;
 use invariant::Broken;
-use line::Line;
 pub(crate) use scene::{Scene, witnesses};
+use story::Line;
 
 /// What the history of an invalid run shows.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

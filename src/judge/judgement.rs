@@ -15,7 +15,7 @@ use super::coverage::{self, KindCoverage};
 use super::record::Record;
 use super::{accepted, failed_writes, losses, obligations, parts, program, rules};
 use crate::notes::messages::Messages;
-use crate::notes::unavailable::Unavailable;
+use crate::notes::setup::Unavailable;
 use crate::notes::{Note, Noted};
 use crate::plan::accepted::Accepted;
 use crate::plan::criteria::Criteria;

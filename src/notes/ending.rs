@@ -1,7 +1,8 @@
-//! Notes on the steps that follow the healing of all faults, in their order.
+//! Notes on the steps that follow the healing of all faults, in their order, and on what the Raft traces showed.
 
 use std::collections::BTreeSet;
 
+use checkers::raft::{Summary, Violation};
 use faults::kinds::Kind;
 use histories::Value;
 use serde::{Deserialize, Serialize};
@@ -256,4 +257,28 @@ impl Stacks {
             Stacks::FILE
         )])
     }
+}
+
+/// A rule was broken. Recorded as soon as the line is read.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct BrokenRule {
+    pub violation: Violation,
+    pub is_waived: bool,
+}
+
+impl Note for BrokenRule {
+    const NAME: &str = "broken-rule";
+}
+
+/// Recorded at the end, for each group that has a trace or must have one.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct RaftTrace {
+    /// Set if the system has several groups.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub group: Option<String>,
+    pub summary: Summary,
+}
+
+impl Note for RaftTrace {
+    const NAME: &str = "raft-trace";
 }

@@ -5,7 +5,7 @@ use histories::Event;
 use serde::{Deserialize, Serialize};
 
 use super::Note;
-use crate::plan::raft_groups::RaftGroups;
+use crate::plan::groups::RaftGroups;
 
 /// The groups in the order of their start. Recorded only if there are several.
 #[derive(Debug, Serialize, Deserialize)]

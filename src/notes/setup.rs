@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use checkers::results::Check;
+use faults::target::DiskModel;
 use histories::History;
 use serde::ser::Error;
 use serde::{Deserialize, Serialize, Serializer};
@@ -10,11 +11,11 @@ use systems::definition::Documented;
 use workloads::clients::sql::Script;
 
 use super::Note;
+use crate::notice::UnavailableFault;
 use crate::plan::accepted::Accepted;
 use crate::plan::lacks::checks::OffCheck;
 use crate::plan::limits::Basis;
 use crate::plan::obligations::Obligation;
-use faults::target::DiskModel;
 
 /// The names of the run's obligations. Recorded first, so a run that is cut short owes them.
 #[derive(Debug, Serialize, Deserialize)]
@@ -149,4 +150,12 @@ pub(crate) struct Unformed {
 
 impl Note for Unformed {
     const NAME: &str = "unformed";
+}
+
+/// The fault types of the plan that could not be injected, each with the cause and the remedy.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Unavailable(pub Vec<UnavailableFault>);
+
+impl Note for Unavailable {
+    const NAME: &str = "unavailable";
 }

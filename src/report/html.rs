@@ -7,7 +7,6 @@ mod deterministic;
 mod explorer;
 mod facts;
 mod frame;
-mod issue;
 mod lanes;
 mod order;
 pub(crate) mod raft;
@@ -29,18 +28,23 @@ use super::lamport::Diagram;
 use super::proof::still_holds;
 use crate::judge::checks::raft::Rulings;
 use crate::judge::coverage::coverage;
-use crate::judge::diagnosis::Scene;
+use crate::judge::diagnosis::{Diagnosis, Scene};
 use crate::judge::violations::Violations;
 use crate::judge::{accepted, parts};
 use crate::notes::setup::OffChecks;
 use crate::notes::versions::versions;
 use crate::notice::UnavailableFault;
 use crate::plan::format::Plan;
+use crate::report::markdown::fenced;
 use crate::report::transactions::Violation;
+use crate::report::{proof, text};
 use crate::store;
 pub(crate) use explorer::POLICY;
 use facts::{Facts, plain};
 use scale::duration;
+
+/// Trackers limit the length of an issue.
+const PLAN_BYTES_MAX: usize = 40_000;
 
 const STYLE: &str = include_str!("html/style.css");
 
@@ -201,7 +205,7 @@ impl Page<'_> {
                     button #copy { "Copy as issue" } output #copied {}
                     details #issue {
                         summary { "Markdown" }
-                        textarea readonly rows="14" aria-label="the issue" { (issue::markdown(self, heading.as_ref())) }
+                        textarea readonly rows="14" aria-label="the issue" { (markdown(self, heading.as_ref())) }
                     }
                 }
             }
@@ -365,6 +369,31 @@ fn definitions() -> Markup {
             }
         }
     }
+}
+
+/// Returns the diagnosis, the operations, the replay command and the plan.
+fn markdown(page: &Page<'_>, heading: Option<&Diagnosis>) -> String {
+    let mut parts =
+        Vec::from_iter(heading.map(|heading| fenced("text", &diagnosis::text(heading))));
+    parts.push(fenced(
+        "text",
+        &(text::headline(page.report, None) + &proof::render(page.report, page.history)),
+    ));
+    parts.push(format!(
+        "To repeat it, with Whitewater {}:",
+        env!("CARGO_PKG_VERSION")
+    ));
+    parts.push(fenced("sh", page.command));
+    parts.extend(page.plan.map(|plan| match plan.to_toml() {
+        plan if plan.len() > PLAN_BYTES_MAX => {
+            "The plan is too long to paste: attach `plan.toml` from the run directory.".to_owned()
+        }
+        plan => format!(
+            "<details><summary>plan.toml, for whitewater run --plan</summary>\n\n{}\n\n</details>",
+            fenced("toml", &plan)
+        ),
+    }));
+    parts.join("\n\n") + "\n"
 }
 
 #[cfg(test)]

@@ -20,7 +20,7 @@ use basics::{Error, Result};
 use cluster::Mode;
 use faults::Unavailable;
 
-use super::execution::Execution;
+use super::Execution;
 use super::leftovers::temporary;
 use super::{backends, leftovers};
 use crate::interrupt::Interrupt;

@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::process::ExitCode;
 
-use super::execution::Execution;
+use super::Execution;
 use crate::interrupt::Interrupt;
 use crate::notice::Notice;
 use crate::plan::format::Plan;

@@ -14,7 +14,7 @@ use faults::scenario::{Scenario, Scene};
 use faults::schedule::{Agenda, Condition, Next, Observed, Planned, Schedule, Sightings, Sign};
 use histories::{Fault, FaultPhase, Value};
 
-use super::drivers::quiet::Quiet;
+use super::drivers::Quiet;
 use super::monitors::disks::DiskWatch;
 use super::monitors::logs::LogWatcher;
 use super::pace::Pace;

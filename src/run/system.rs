@@ -35,8 +35,8 @@ use workloads::clients::program::Probers;
 use workloads::clients::protocol::Setting;
 
 use crate::plan::format::SystemPlan;
+use crate::plan::groups::RaftGroups;
 use crate::plan::programs::{self, Found};
-use crate::plan::raft_groups::RaftGroups;
 use crate::run::leftovers::temporary;
 use crate::store::RunFolder;
 

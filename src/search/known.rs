@@ -3,7 +3,6 @@
 //!
 //! These runs validate the harness: it must find known bugs to be trusted with unknown ones.
 
-mod listing;
 mod package;
 mod table;
 
@@ -23,8 +22,8 @@ use crate::plan::format::SystemPlan;
 use crate::plan::{PlanError, programs};
 use crate::report::progress::inform;
 use crate::store::StoreError;
-pub(crate) use listing::render_list;
 use package::{Package, expand_home};
+pub(crate) use table::render_list;
 pub(crate) use table::{Behaviour, Expect, Table};
 
 /// The configuration for reproducing known behaviours.

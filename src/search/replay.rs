@@ -62,10 +62,10 @@ impl Replays {
             if runner.is_stopped() {
                 return Err(Error::failed("stopped before all runs were made"));
             }
-            for run in runner.repeat(plan, left)? {
+            runner.each_summary((0..left).map(|_| plan.clone()), |run| {
                 on_run(self.runs.len() + 1, &run);
                 self.runs.push(run);
-            }
+            })?;
         }
         Ok(())
     }

@@ -66,17 +66,8 @@ pub(crate) fn search(
 
 /// Makes the runs and removes their folders. Fails if one has not repeated the original's steps.
 fn make(runner: &mut Runner, plans: impl IntoIterator<Item = Plan>) -> Result<Vec<Finished>> {
-    let (mut plans, mut runs) = (plans.into_iter(), Vec::new());
-    loop {
-        while runner.has_room()
-            && let Some(plan) = plans.next()
-        {
-            runner.start((), plan.into());
-        }
-        let Some(((), ended)) = runner.wait(&mut |_, _| {}) else {
-            return Ok(runs);
-        };
-        let run = ended?;
+    let mut runs = Vec::new();
+    runner.each(plans, |run| {
         let Outcome { plan, folder, .. } = &run.outcome;
         if let Some(why) = run.outcome.why_not_made() {
             return Err(
@@ -90,5 +81,7 @@ fn make(runner: &mut Runner, plans: impl IntoIterator<Item = Plan>) -> Result<Ve
         original.try_for_each(|it| repetition::verify(it, folder.path()).map(drop))?;
         folder.clone().remove()?;
         runs.push(run);
-    }
+        Ok(())
+    })?;
+    Ok(runs)
 }

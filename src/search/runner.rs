@@ -28,7 +28,7 @@ use crate::units::ms;
 /// Dropping a runner waits for its runs, so that no cluster outlives its search.
 pub(crate) struct Runner<T = ()> {
     store: PathBuf,
-    jobs: u64,
+    pub jobs: u64,
     machine: Arc<Mutex<Machine>>,
     /// Its number among the searches that share the machine.
     search: u64,
@@ -331,40 +331,44 @@ impl<T> Drop for Runner<T> {
 }
 
 impl Runner {
-    /// Makes up to `wanted` runs of one plan, all at once. Runs that were cut short are left out, and
-    /// valid runs lose their folders.
-    pub(crate) fn repeat(
+    /// Makes these runs, as many at a time as there is room for, and gives each to `take` as it ends.
+    /// After an error or a request to stop it starts no more, but still takes those under way.
+    pub(crate) fn each<E: From<StoreError>>(
         &mut self,
-        plan: &Plan,
-        wanted: u64,
-    ) -> Result<Vec<RunSummary>, StoreError> {
-        self.make(&mut (0..wanted).map(|_| plan.clone()))
+        plans: impl IntoIterator<Item = Plan>,
+        mut take: impl FnMut(Finished) -> Result<(), E>,
+    ) -> Result<(), E> {
+        let (mut plans, mut taken) = (plans.into_iter(), Ok(()));
+        loop {
+            while taken.is_ok()
+                && self.has_room()
+                && let Some(plan) = plans.next()
+            {
+                self.start((), plan.into());
+            }
+            let Some(((), ended)) = self.wait(&mut |_, _| {}) else {
+                return taken;
+            };
+            taken = taken.and(ended.map_err(E::from).and_then(&mut take));
+        }
     }
 
-    /// Like `repeat`, for as many of the next plans as there is room for.
-    pub(crate) fn make(
+    /// Like `each`, but leaves out the runs that were cut short, and removes the folders of valid ones.
+    pub(crate) fn each_summary(
         &mut self,
-        plans: &mut dyn Iterator<Item = Plan>,
-    ) -> Result<Vec<RunSummary>, StoreError> {
-        while self.has_room()
-            && let Some(plan) = plans.next()
-        {
-            self.start((), plan.into());
-        }
-        let close = |run: Finished| {
+        plans: impl IntoIterator<Item = Plan>,
+        mut take: impl FnMut(RunSummary),
+    ) -> Result<(), StoreError> {
+        self.each(plans, |run| {
             let shown = PathBuf::from(run.outcome.shown_path());
             let is_evidence = !run.summary.is_valid();
             let mut summary = run.close(is_evidence)?;
             summary.folder = is_evidence.then_some(shown);
-            Ok(summary)
-        };
-        // All runs are closed, even after an error.
-        let mut runs = Vec::new();
-        while let Some(((), ended)) = self.wait(&mut |_, _| {}) {
-            runs.push(ended.and_then(close));
-        }
-        runs.retain(|it| !it.as_ref().is_ok_and(|run| run.interrupted));
-        runs.into_iter().collect()
+            if !summary.interrupted {
+                take(summary);
+            }
+            Ok(())
+        })
     }
 }
 

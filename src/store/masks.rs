@@ -11,7 +11,7 @@ use basics::{Context, Result};
 use regex::bytes::{Regex, RegexBuilder};
 
 use super::RunFolder;
-use super::withheld::{self, LIST, UNMASKED};
+use super::{LIST, UNMASKED};
 
 /// Databases fill large files with zeros in advance. Such a block is not searched.
 static ZEROS: [u8; 64 << 10] = [0; _];
@@ -41,17 +41,17 @@ impl RunFolder {
     }
 
     fn mask(&self, finder: &Finder) -> Result<()> {
-        let mut list = withheld::read(&self.path);
+        let mut list = super::read(&self.path);
         list.remove(UNMASKED);
         for entry in walkdir::WalkDir::new(&self.path).into_iter().flatten() {
             let path = entry.path();
             let name = path.strip_prefix(&self.path).unwrap_or(path);
-            if entry.file_type().is_file() && withheld::is_foreign(name) {
+            if entry.file_type().is_file() && super::is_foreign(name) {
                 let is_clean = match is_data(path, name) {
                     true => finder.search(path, |_| Err(io::ErrorKind::InvalidData.into())),
                     false => mask(path, finder),
                 };
-                list.extend(is_clean.is_err().then(|| withheld::line(name)));
+                list.extend(is_clean.is_err().then(|| super::line(name)));
             }
         }
         if list.is_empty() {
@@ -74,7 +74,7 @@ fn is_data(path: &Path, name: &Path) -> bool {
     name.starts_with("images")
         || name.ends_with(cluster::raft_trace::FILE)
         || name.iter().skip(2).any(|step| step == "data")
-        || (is_binary || is_below_a_node) && !withheld::is_raw(name)
+        || (is_binary || is_below_a_node) && !super::is_raw(name)
 }
 
 impl Finder {
@@ -132,7 +132,7 @@ fn mask(path: &Path, finder: &Finder) -> io::Result<()> {
 mod tests {
     use super::*;
     use crate::plan::format::Plan;
-    use crate::store::withheld::Withheld;
+    use crate::store::Withheld;
 
     fn sesame() -> Finder {
         Finder::new(&["sesame".to_owned()]).unwrap()

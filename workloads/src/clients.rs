@@ -54,7 +54,6 @@ mod login;
 pub mod options;
 pub(crate) mod over_kv;
 pub mod padded;
-mod position;
 mod process_group;
 pub mod protocol;
 mod registry;
@@ -72,8 +71,8 @@ pub mod tls;
 mod transaction;
 
 use effect::Effect;
+use effect::log_position;
 pub use login::Login;
-use position::log_position;
 pub use registry::register;
 pub use {complaints::Complaints, options::Factory, protocol::Node};
 

@@ -1,7 +1,6 @@
 //! Checks that a history could reveal a bug. An empty, idle or undisturbed run is never valid.
 
 mod answers;
-mod silence;
 
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
@@ -14,6 +13,9 @@ use super::notes::{self, Evidence, Failure};
 use crate::models::ModelKind;
 use crate::results::Check;
 use crate::words::amount;
+
+/// Shorter gaps are not reported.
+const NS_MIN: u64 = 1_000_000_000;
 
 const NAME: &str = "assumptions";
 
@@ -100,7 +102,7 @@ pub fn assumptions(
     for kind in &run.faults {
         problems.extend(missing(kind, faults, operations));
     }
-    let silence = silence::longest(operations, faults);
+    let silence = longest(operations, faults);
     let silence_at = silence.is_some().then_some(details.len());
     details.extend(silence);
     let mut void = Vec::new();
@@ -294,6 +296,47 @@ fn is_update(operation: &Operation) -> bool {
 /// Returns whether an acknowledged operation changed state. A cas that returned false did not.
 fn is_effective_update(op: &Operation) -> bool {
     op.outcome == Outcome::Ok && is_update(op) && op.output != Value::Bool(false)
+}
+
+/// Describes the longest gap between acknowledgements while clients were active, and the faults
+/// in force during it. Returns `None` if the gap is short.
+fn longest(operations: &Operations<'_>, faults: &[FaultSpan]) -> Option<String> {
+    let begins = (0..operations.len()).map(|number| operations.span(number).1.time_ns);
+    let acknowledged = (0..operations.len()).filter(|it| operations.outcome(*it).0 == Outcome::Ok);
+    let ends = acknowledged.filter_map(|number| operations.span(number).2);
+    let mut times: Vec<u64> = ends.map(|ended| ended.time_ns).collect();
+    times.extend([begins.clone().min()?, begins.max()?]);
+    times.sort_unstable();
+    // A gap begins only when some client waits. Clients rest before the final reads, for example.
+    let mut spans = (0..operations.len())
+        .map(|number| operations.span(number))
+        .peekable();
+    let long = times.windows(2).filter(|pair| pair[1] - pair[0] >= NS_MIN);
+    let gaps = long.filter_map(|pair| {
+        while spans
+            .next_if(|it| it.2.is_some_and(|end| end.time_ns <= pair[0]))
+            .is_some()
+        {}
+        let from = spans.peek()?.1.time_ns.max(pair[0]);
+        Some((pair[1].saturating_sub(from), from))
+    });
+    let (length, from) = gaps.max_by_key(|(length, from)| (*length, std::cmp::Reverse(*from)))?;
+    if length < NS_MIN {
+        return None;
+    }
+    let in_force = faults.iter().filter(|fault| {
+        fault.inject.is_some_and(|it| it.time_ns < from + length)
+            && fault.heal.is_none_or(|it| it.time_ns >= from)
+    });
+    let kinds: BTreeSet<&str> = in_force.map(|fault| &*fault.kind).collect();
+    let during = match kinds.is_empty() {
+        true => "no fault was in force meanwhile".to_owned(),
+        false => format!("in force meanwhile: {}", Vec::from_iter(kinds).join(", ")),
+    };
+    let [length, from] = [length, from].map(|ns| ns as f64 / 1e9);
+    Some(format!(
+        "nothing was acknowledged for {length:.1} s, from {from:.1} s on; {during}"
+    ))
 }
 
 #[cfg(test)]

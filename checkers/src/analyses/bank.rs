@@ -10,7 +10,7 @@ mod order;
 
 use histories::{Operations, Point, Value};
 
-use super::context::AnalysisContext;
+use super::descriptor::AnalysisContext;
 use super::descriptor::{Descriptor, Start};
 use super::op::{Op, by_key, ops};
 use super::tally::Tally;

@@ -3,7 +3,7 @@
 use histories::Operations;
 use rustc_hash::FxHashSet;
 
-use super::context::AnalysisContext;
+use super::descriptor::AnalysisContext;
 use super::op::Op;
 
 /// What a history says about its final reads.

@@ -18,7 +18,7 @@ mod record;
 
 use histories::Operations;
 
-use super::context::AnalysisContext;
+use super::descriptor::AnalysisContext;
 use super::descriptor::{Descriptor, Start};
 use super::op::{Op, ops};
 use super::tally::Tally;

@@ -10,20 +10,21 @@
 mod digests;
 mod durability;
 mod explain;
-mod keys;
 #[cfg(test)]
 mod tests;
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
-use histories::{Event, FaultSpan, Operations, Process};
+use histories::{Event, FaultSpan, Operation, Operations, Outcome, Process, Value};
+use indexmap::IndexMap;
+use rustc_hash::{FxBuildHasher, FxHashSet};
 
 use super::notes::{self, Rest};
 use crate::results::{Check, Concern, Findings, Verdict};
 use crate::words::{amount, listed};
 use digests::{Difference, Digests};
 pub use durability::durability;
-use keys::{Key, compared_at_rest};
 
 const NAME: &str = "replicas";
 /// The count of nodes that differ only because they have not caught up.
@@ -123,4 +124,70 @@ fn rest(nemesis: &[Event]) -> Option<(u64, Rest)> {
     let is_rest = |event: &&Event| event.process == Process::Nemesis && &*event.f == NAME;
     let event = nemesis.iter().rfind(is_rest)?;
     Some((event.index, notes::read(&event.value).unwrap_or_default()))
+}
+
+/// A key and its final reads.
+struct Key {
+    pub key: Value,
+    /// The last answer of each node.
+    pub reads: Vec<Read>,
+    /// Whether an update of the key has an unknown outcome.
+    pub is_open: bool,
+}
+
+struct Read {
+    pub node: Arc<str>,
+    pub operation: Operation,
+    /// The value read. Sets are sorted, because nodes may list their elements in any order.
+    pub state: Value,
+}
+
+impl Key {
+    fn differs(&self) -> bool {
+        self.reads
+            .windows(2)
+            .any(|two| two[0].state != two[1].state)
+    }
+}
+
+/// Returns the keys read through several nodes after `index`, in order of first use in the run.
+fn compared_at_rest(operations: &Operations<'_>, index: u64) -> Vec<Key> {
+    // Sets use `add`, while lists use `append`.
+    let are_sets = operations.events().symbol("add").is_some();
+    // A transaction reads several keys, so its result is not the state of one key.
+    let transaction = operations.events().symbol("txn");
+    let all = (0..operations.len()).map(|number| (number, operations.packed(number)));
+    let at_rest = all
+        .clone()
+        .rev()
+        .take_while(|(_, one)| one.invoked.index >= index);
+    let reads: FxHashSet<_> = at_rest.map(|(_, one)| one.f).collect();
+    let mut keys: IndexMap<_, Key, FxBuildHasher> = IndexMap::default();
+    for (number, packed) in all.filter(|(_, one)| Some(one.f) != transaction) {
+        let key = keys.entry(packed.key).or_insert_with(|| Key {
+            key: operations.value_of(packed.key),
+            reads: Vec::new(),
+            is_open: false,
+        });
+        if packed.invoked.index < index {
+            key.is_open |= packed.outcome == Outcome::Info && !reads.contains(&packed.f);
+            continue;
+        }
+        let operation = operations.get(number);
+        if let (Outcome::Ok, Some(node)) = (operation.outcome, operation.node.clone()) {
+            let mut state = operation.output.clone();
+            if let (Value::List(elements), true) = (&mut state, are_sets) {
+                elements.sort_unstable();
+            }
+            key.reads.retain(|read| read.node != node);
+            key.reads.push(Read {
+                node,
+                operation,
+                state,
+            });
+        }
+    }
+    keys.into_values()
+        .filter(|key| key.reads.len() > 1)
+        .collect()
 }

@@ -28,12 +28,10 @@ mod guarantees;
 mod initial;
 mod lists;
 mod models;
-mod objects;
 mod parse;
 mod reads_from;
 mod registers;
 mod report;
-mod serial;
 mod topological_order;
 mod versions;
 mod visibility;
@@ -41,8 +39,7 @@ mod writes;
 
 use histories::Operations;
 
-use super::context::AnalysisContext;
-use super::descriptor::{Descriptor, Patterns, Start};
+use super::descriptor::{AnalysisContext, Descriptor, Patterns, Start};
 use crate::limits::Budget;
 use crate::models::Object;
 use crate::results::{Check, Pattern, Verdict};
@@ -52,7 +49,7 @@ use graph::Graph;
 use initial::Initial;
 use lists::Lists;
 pub use models::Consistency;
-use objects::Objects;
+use parse::{Objects, StepKind, Txns};
 use registers::Registers;
 use report::Report;
 use versions::Versions;
@@ -146,7 +143,7 @@ fn check_against(
             .unknown("no acknowledged transaction read anything");
     }
     let is_long = txns.len() > LONG_TXNS && !context.limits.all;
-    if is_long && objects == Objects::Registers && serial::explains_reads(&txns, &initial) {
+    if is_long && objects == Objects::Registers && explains_reads(&txns, &initial) {
         return report.finish(|_| Ruling::Holds);
     }
     let versions: Box<dyn Versions> = match objects {
@@ -159,6 +156,22 @@ fn check_against(
         Decisions::new(&txns, &graph, &*versions, objects, &budget, report.wanted());
     decisions.decide_all(is_brief, &mut report);
     report.finish(|demand| decisions.ruling(demand))
+}
+
+/// Returns true if every read finds the last acknowledged write.
+///
+/// It replays transactions on registers one at a time, in the order of their completions.
+/// That order respects real time. So if it explains every read, as in a file in commit order, the
+/// history is strictly serializable and satisfies every model, and no graph is needed.
+fn explains_reads(txns: &Txns<'_>, initial: &Initial<'_>) -> bool {
+    let mut order = Vec::from_iter(txns.acknowledged());
+    order.sort_by_key(|txn| txns.get(*txn).ended);
+    let mut values = Vec::from_iter(txns.keys().iter().map(|key| initial.packed(*key)));
+    let mut steps = order.into_iter().flat_map(|txn| txns.steps(txn));
+    steps.all(|step| {
+        let before = values[step.key as usize].replace(step.value);
+        step.kind == StepKind::Write || (step.kind == StepKind::Read && before == Some(step.value))
+    })
 }
 
 #[cfg(test)]

@@ -10,7 +10,7 @@ use crate::engines::repair::repair_order;
 use crate::engines::replay::{Replayed, replay};
 use crate::engines::witness::{self, Log};
 use crate::engines::{registers, search};
-use crate::explain::words::name_of;
+use crate::explain::name_of;
 use crate::judge::JudgeError;
 use crate::limits::{Budget, Cancel, Exhausted, Limits};
 use crate::model::{Model, ModelError, Monitored};

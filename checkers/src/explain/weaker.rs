@@ -35,7 +35,6 @@
 //! reveal the updates they include ([`Model::marks`]), some other guarantees are checked with their
 //! own definitions (`docs/checker.md`).
 
-mod answer;
 mod facts;
 mod graph;
 mod marks;
@@ -48,19 +47,19 @@ mod stale;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use Guarantee::{
+    ComparableReads, MonotonicReads, ReadYourWrites, RegularRegister, SequentialConsistency,
+    WritesFollowReads,
+};
 use histories::{Operations, PackedOperation};
 
 use crate::engines::normalise::Part;
 use crate::engines::registers::RegisterHistory;
 use crate::engines::subject::Subject;
+use crate::explain::CUT_SHORT;
 use crate::limits::Budget;
 use crate::model::Model;
 use crate::results::{Finding, Guarantee, Guarantees, StaleRead, Staleness, Standing};
-use Guarantee::{
-    ComparableReads, MonotonicReads, ReadYourWrites, RegularRegister, SequentialConsistency,
-    WritesFollowReads,
-};
-use answer::{Answer, Cause};
 use facts::Facts;
 use marks::Marked;
 use search::Search;
@@ -296,6 +295,45 @@ impl<M: Model> Checks<'_, M> {
             by_time: by_time.map(read),
         })
     }
+}
+
+/// The result of a check. Operations are identified by their numbers in the part.
+#[derive(Debug, Clone, PartialEq, Eq)]
+enum Answer {
+    Holds,
+    Broken(Cause),
+    Undecided(String),
+}
+
+impl Answer {
+    fn out_of_time() -> Self {
+        Answer::Undecided("its time limit was reached".to_owned())
+    }
+
+    fn cut_short() -> Self {
+        Answer::Undecided(CUT_SHORT.to_owned())
+    }
+}
+
+/// The cause of a violation.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Cause {
+    /// A read of a value that no write had written.
+    Unwritten(u32),
+    /// A read of a value that was overwritten.
+    Overwritten(u32),
+    /// A compare-and-set reported a mismatch, although only the expected value was possible.
+    ImpossibleMismatch(u32),
+    /// Two operations of one process, in this order.
+    Pair(u32, u32),
+    /// The second operation missed something that the first read or wrote.
+    Behind(u32, u32),
+    /// Two compare-and-sets that found the value of one write.
+    Fork(u32, u32),
+    /// A compare-and-set read a value that depends on its own write.
+    Cycle(u32),
+    /// No specific operation was identified.
+    Unlocated,
 }
 
 #[cfg(test)]

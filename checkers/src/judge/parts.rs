@@ -2,7 +2,7 @@
 
 use histories::Operations;
 
-use super::proposals::Proposals;
+use super::Proposals;
 use crate::engines::dispatch::{self, Conclusion, Violation};
 use crate::engines::registers;
 use crate::engines::subject::Subject;

@@ -3,7 +3,7 @@
 use histories::{Operation, Outcome, Value};
 use seeds::Stream;
 
-use super::effort::Effort;
+use super::Effort;
 use super::law::Law;
 use super::report::{LawViolation, Report};
 use crate::engines::normalise::Keys;

@@ -8,7 +8,7 @@ use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 use super::law::{Law, Tried, require};
 use super::report::LawViolation;
 use super::samples::distinct;
-use super::trial::{Trial, caught};
+use super::{Trial, caught};
 use crate::model::{Marks, Model, Moves, Touches};
 
 /// Steps tried for each state wanted.

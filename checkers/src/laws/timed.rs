@@ -1,9 +1,9 @@
 //! Draws small random histories for the laws about histories, and shrinks those that break one.
 
+use super::Trial;
 use super::case::Case;
 use super::law::Law;
 use super::report::LawViolation;
-use super::trial::Trial;
 use crate::engines::oracle::OPERATIONS_MAX;
 use crate::model::{Interval, Model};
 

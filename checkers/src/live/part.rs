@@ -5,8 +5,8 @@ use std::hash::BuildHasher;
 use histories::{History, Operation, Outcome, Point, Value};
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
-use super::findings::{Findings, LiveViolation};
-use super::limits::{LiveLimit, LiveLimits};
+use super::{Findings, LiveViolation};
+use super::{LiveLimit, LiveLimits};
 use crate::engines::dispatch::{self, Conclusion};
 use crate::engines::normalise;
 use crate::engines::subject::Subject;

@@ -5,7 +5,7 @@ use std::ops::Deref;
 use histories::{Operation, Outcome, Value};
 
 use super::error::ModelError;
-use super::words::show;
+use super::show;
 
 /// How to interpret a read that returned nil.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]

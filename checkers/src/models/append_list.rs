@@ -1,6 +1,5 @@
 //! A list to which elements are appended, and which is read as a whole.
 
-mod op;
 mod things;
 
 use std::sync::Arc;
@@ -8,15 +7,14 @@ use std::sync::Arc;
 use histories::{Operation, Value};
 use rustc_hash::FxHashMap;
 
-use super::descriptor::{Descriptor, Object};
-use super::initial::{InitialError, parse_initial};
 use super::reads_from;
 use super::reveal::{self, Step};
+use super::{Descriptor, Object};
+use super::{InitialError, parse_initial};
 use crate::model::erased::Erased;
 use crate::model::{
     Interval, Marks, Model, ModelError, NilReads, Recorded, RegisterView, brief, key_of, show,
 };
-pub(crate) use op::AppendListOp;
 
 pub(super) static APPEND_LIST: Descriptor = Descriptor {
     name: "append-list",
@@ -244,6 +242,40 @@ fn show_last(elements: &[Value]) -> String {
     let dots = (hidden > 0).then(|| "…".to_owned());
     let words: Vec<String> = dots.into_iter().chain(shown).collect();
     format!("[{}]", brief(&words.join(" ")))
+}
+
+/// An operation on a list.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub enum AppendListOp {
+    /// Put this element at the end.
+    Append(Value),
+    /// Found these elements.
+    Read(Arc<[Value]>),
+    /// A read projected onto a few elements.
+    Shows {
+        /// The elements that it is projected onto.
+        of: Arc<[Value]>,
+        /// Their occurrences in the read, in order.
+        found: Arc<[Value]>,
+    },
+}
+
+impl AppendListOp {
+    /// Returns the element of an append.
+    fn appended(&self) -> Option<&Value> {
+        match self {
+            AppendListOp::Append(element) => Some(element),
+            AppendListOp::Read(_) | AppendListOp::Shows { .. } => None,
+        }
+    }
+
+    /// Returns the elements that it found.
+    fn found(&self) -> &[Value] {
+        match self {
+            AppendListOp::Append(_) => &[],
+            AppendListOp::Read(found) | AppendListOp::Shows { found, .. } => found,
+        }
+    }
 }
 
 #[cfg(test)]

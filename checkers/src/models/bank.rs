@@ -1,5 +1,9 @@
 //! A bank: money moves between accounts and is never created, lost or spent twice.
 
+mod balances;
+mod bound;
+mod projection;
+
 use std::collections::BTreeSet;
 use std::hash::BuildHasher;
 use std::sync::Arc;
@@ -7,21 +11,15 @@ use std::sync::Arc;
 use histories::{Operation, Value};
 use rustc_hash::FxBuildHasher;
 
-use super::descriptor::{Descriptor, FEWER_CLIENTS, Object};
+use super::{Descriptor, FEWER_CLIENTS, Object};
 use crate::model::erased::Erased;
 use crate::model::{
     Interval, Model, ModelError, Monitored, NilReads, brief, is_known, require_no_argument,
 };
 use crate::models::InitialError;
 use crate::models::monitors::sums::{self, Sum};
-
-mod balances;
-mod bound;
-mod op;
-mod projection;
-
 use balances::{Balances, account, balance, balances, set_balance, show};
-pub(crate) use op::{BankOp, Transfer};
+use bound::Bound;
 
 pub(super) static BANK: Descriptor = Descriptor {
     name: "bank",
@@ -312,6 +310,28 @@ fn sum(op: &BankOp) -> Sum {
             finds: Some(total(found)),
         },
     }
+}
+
+/// An operation on a bank.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub enum BankOp {
+    /// Moved an amount.
+    Transfer(Transfer),
+    /// Found less than the amount in the source account.
+    Refused(Transfer),
+    /// Found these nonzero balances, sorted by account.
+    Read(Arc<Vec<(Arc<str>, i64)>>),
+    /// An operation projected onto a bound of a balance. Parsing never produces this variant.
+    Bound(Bound),
+}
+
+/// An amount to be moved.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub struct Transfer {
+    from: Arc<str>,
+    to: Arc<str>,
+    /// Not negative.
+    amount: i64,
 }
 
 #[cfg(test)]

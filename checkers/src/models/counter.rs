@@ -1,18 +1,15 @@
 //! A counter with additions and reads.
 
-mod op;
-
 use std::collections::BTreeSet;
 
 use histories::{Operation, Value};
 
-use super::descriptor::{Descriptor, Object};
-use super::initial::{InitialError, parse_initial};
+use super::{Descriptor, Object};
+use super::{InitialError, parse_initial};
 use crate::model::erased::Erased;
 use crate::model::{Interval, Model, ModelError, Monitored, NilReads, Recorded, is_done, key_of};
 use crate::models::monitors::counter;
 use crate::models::monitors::sums::{self, Sum};
-pub(crate) use op::CounterOp;
 
 pub(super) static COUNTER: Descriptor = Descriptor {
     name: "counter",
@@ -266,6 +263,21 @@ fn sum(op: &CounterOp) -> Sum {
     let adds = amount(op) as u64;
     let finds = count(op).map(|count| (count as u64).wrapping_sub(adds));
     Sum { adds, finds }
+}
+
+/// An operation on a counter.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub enum CounterOp {
+    /// Added this amount.
+    Add(i64),
+    /// Added the first number. The new count was the second.
+    AddAndGet(i64, i64),
+    /// Found this count.
+    Read(i64),
+    /// Raises the count to at least this value. Stands for a read when additions are omitted.
+    Reached(i64),
+    /// Found a count below this value.
+    Below(i64),
 }
 
 #[cfg(test)]

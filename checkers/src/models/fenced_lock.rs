@@ -2,9 +2,9 @@
 
 use histories::{Operation, Value};
 
-use super::descriptor::{Descriptor, FEWER_CLIENTS, Object};
-use super::initial::{InitialError, parse_initial};
 use super::owner::{self, Owner, Request};
+use super::{Descriptor, FEWER_CLIENTS, Object};
+use super::{InitialError, parse_initial};
 use crate::model::erased::Erased;
 use crate::model::{Interval, Model, ModelError, Recorded, key_of};
 

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use histories::{Operation, Value};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::descriptor::{Descriptor, Object};
-use super::initial::{InitialError, parse_initial};
 use super::reads_from;
 use super::reveal::{self, Step};
+use super::{Descriptor, Object};
+use super::{InitialError, parse_initial};
 use crate::model::erased::Erased;
 use crate::model::{
     Access, Interval, Model, ModelError, NilReads, Recorded, RegisterView, Touches, brief, key_of,

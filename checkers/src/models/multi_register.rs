@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use histories::{Operation, Value};
 
-use super::descriptor::{Descriptor, FEWER_CLIENTS, Object};
-use super::initial::{InitialError, parse_initial};
 use super::reads_from;
+use super::{Descriptor, FEWER_CLIENTS, Object};
+use super::{InitialError, parse_initial};
 use crate::model::erased::Erased;
 use crate::model::{
     Model, ModelError, NilReads, Recorded, Touches, is_blank, is_known, key_of, show,

@@ -6,7 +6,7 @@ use std::fmt;
 use histories::{Operation, Value};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::initial::{InitialError, parse_initial};
+use super::{InitialError, parse_initial};
 use crate::model::{Interval, ModelError, Recorded};
 
 /// The map keys under which a lock operation's argument may name its owner.

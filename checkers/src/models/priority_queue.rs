@@ -7,8 +7,8 @@ use std::sync::Arc;
 use histories::{Operation, Value};
 
 use super::container;
-use super::descriptor::{Descriptor, Object};
-use super::initial::{InitialError, parse_initial};
+use super::{Descriptor, Object};
+use super::{InitialError, parse_initial};
 use crate::model::erased::Erased;
 use crate::model::{Interval, Model, ModelError, Monitored, Moves, NilReads, Recorded, key_of};
 use crate::models::monitors::priority_queue;

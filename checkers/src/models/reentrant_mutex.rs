@@ -3,9 +3,9 @@
 use histories::{Operation, Value};
 use rustc_hash::FxHashSet;
 
-use super::descriptor::{Descriptor, FEWER_CLIENTS, Object};
-use super::initial::InitialError;
+use super::InitialError;
 use super::owner::{self, Owner, Request};
+use super::{Descriptor, FEWER_CLIENTS, Object};
 use crate::model::erased::Erased;
 use crate::model::{Interval, Model, ModelError, key_of};
 

@@ -2,9 +2,9 @@
 
 use histories::{Operation, Value};
 
-use super::descriptor::{Descriptor, Object};
-use super::initial::or_nil;
+use super::or_nil;
 use super::reads_from;
+use super::{Descriptor, Object};
 use crate::model::erased::Erased;
 use crate::model::{
     Access, Interval, Model, ModelError, NilReads, Recorded, RegisterView, key_of, show,

@@ -8,8 +8,8 @@ use histories::{Operation, Value};
 use rustc_hash::FxHasher;
 
 use super::container;
-use super::descriptor::{Descriptor, Object};
-use super::initial::{InitialError, parse_initial};
+use super::{Descriptor, Object};
+use super::{InitialError, parse_initial};
 use crate::model::erased::Erased;
 use crate::model::{
     Interval, Model, ModelError, Monitored, Moves, NilReads, Recorded, key_of, show,

@@ -1,21 +1,18 @@
 //! A register with versioned values, like a key in etcd, Consul or ZooKeeper.
 
-mod op;
-
 use std::cmp::Reverse;
 use std::sync::Arc;
 
 use histories::{Operation, Value};
 use rustc_hash::FxHashSet;
 
-use super::descriptor::{Descriptor, FEWER_CLIENTS, Object};
-use super::initial::{InitialError, parse_initial};
+use super::{Descriptor, FEWER_CLIENTS, Object};
+use super::{InitialError, parse_initial};
 use crate::model::erased::Erased;
 use crate::model::{
     Interval, Marks, Model, ModelError, Monitored, NilReads, Recorded, Touches, key_of, show,
 };
 use crate::models::monitors::versioned_register;
-pub(crate) use op::VersionedOp;
 
 pub(super) static VERSIONED_REGISTER: Descriptor = Descriptor {
     name: "versioned-register",
@@ -315,6 +312,19 @@ impl Model for VersionedRegister {
             Some(_) => format!("the value is {value} in some version from {version} on"),
         }
     }
+}
+
+/// An operation on a versioned register.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub enum VersionedOp {
+    /// Found this version with this value.
+    Read(u64, Value),
+    /// Wrote this value as this version (`None` if unknown).
+    Write(Value, Option<u64>),
+    /// Found the first version and wrote this value as the second (`None` if unknown).
+    Cas(u64, Value, Option<u64>),
+    /// Found a version other than this one, and changed nothing.
+    Mismatch(u64),
 }
 
 #[cfg(test)]

@@ -6,9 +6,8 @@ use histories::{Operation, Outcome, Value};
 use serde::ser::SerializeMap;
 use serde::{Serialize, Serializer};
 
-use super::json::{self, Json};
+use super::Json;
 use crate::results::guarantees::Guarantees;
-use crate::results::pattern::Pattern;
 
 /// Why a history is not linearizable: a few of its operations that contradict each other.
 #[derive(Debug, Clone, Default, PartialEq, Serialize)]
@@ -17,7 +16,7 @@ pub struct Counterexample {
     /// The common anomaly that the operations show, if any.
     pub pattern: Option<Pattern>,
     /// The key of the operations, if the history has keys.
-    #[serde(serialize_with = "json::key")]
+    #[serde(serialize_with = "super::key")]
     pub key: Option<Value>,
     /// The operations, in order of invocation. By themselves they are not linearizable.
     ///
@@ -122,5 +121,52 @@ impl Serialize for CoreOperation {
         map.serialize_entry("line", &operation.line)?;
         map.serialize_entry("weakened", &self.weakened)?;
         map.end()
+    }
+}
+
+/// A named kind of anomaly.
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, strum::Display, strum::IntoStaticStr,
+)]
+#[serde(into = "&str")]
+pub enum Pattern {
+    /// An observation of a state that was gone before it began.
+    #[strum(serialize = "stale read")]
+    StaleRead,
+    /// Two operations replaced the same value, which was there once, or made the same version.
+    #[strum(serialize = "lost update")]
+    LostUpdate,
+    /// An acknowledged update that the last observation still lacks.
+    #[strum(serialize = "lost write")]
+    LostWrite,
+    /// One update shows twice, or a value that was inserted once was taken more than once.
+    #[strum(serialize = "applied twice")]
+    AppliedTwice,
+    /// Two clients held a lock at the same time.
+    #[strum(serialize = "two holders")]
+    TwoHolders,
+    /// An observation of a value that nothing had written yet.
+    #[strum(serialize = "value out of nowhere")]
+    OutOfNowhere,
+    /// Two observations saw two changes in opposite orders.
+    #[strum(serialize = "order reversed")]
+    OrderReversed,
+}
+
+impl Pattern {
+    /// All patterns.
+    pub const ALL: [Pattern; 7] = [
+        Pattern::StaleRead,
+        Pattern::LostUpdate,
+        Pattern::LostWrite,
+        Pattern::AppliedTwice,
+        Pattern::TwoHolders,
+        Pattern::OutOfNowhere,
+        Pattern::OrderReversed,
+    ];
+
+    /// Returns the pattern's name.
+    pub fn as_str(self) -> &'static str {
+        self.into()
     }
 }

@@ -3,8 +3,6 @@
 use histories::Value;
 use serde::Serialize;
 
-use super::json;
-
 /// A dependency cycle between transactions.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
@@ -33,7 +31,7 @@ pub struct Step {
     /// Why it does.
     pub kind: EdgeKind,
     /// The key that shows it, unless the order is one of time.
-    #[serde(serialize_with = "json::key")]
+    #[serde(serialize_with = "super::key")]
     pub key: Option<Value>,
     /// Whether the last read of the key lacks the write of `to` as well.
     pub is_lost: bool,

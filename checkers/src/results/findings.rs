@@ -3,9 +3,8 @@
 use histories::{Operation, Value};
 use serde::{Serialize, Serializer};
 
+use super::counterexample::Pattern;
 use super::cycle::{Cycle, Step};
-use super::json;
-use crate::results::pattern::Pattern;
 
 /// The results of an [analysis](crate::analyses::Analysis).
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
@@ -90,7 +89,7 @@ pub struct Anomaly {
     /// Whether the anomaly is impossible in a correct system.
     pub is_violation: bool,
     /// The key, if the history has keys.
-    #[serde(serialize_with = "json::key")]
+    #[serde(serialize_with = "super::key")]
     pub key: Option<Value>,
     /// A one-sentence description.
     pub text: String,

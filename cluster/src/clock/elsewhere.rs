@@ -4,8 +4,8 @@ use faults::Clock;
 use nix::unistd::Pid;
 
 use super::error::ClockError;
-use super::reading::{Mappings, Reading};
 use super::settings::ClockSettings;
+use super::{Mappings, Reading};
 
 const PROBLEM: &str = "that is only done on x86-64";
 

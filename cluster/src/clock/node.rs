@@ -11,8 +11,8 @@ use tracing::debug;
 
 use super::error::ClockError;
 use super::process::{change, is_current};
-use super::reading::{Mappings, Reading};
 use super::settings::ClockSettings;
+use super::{Mappings, Reading};
 use crate::process::scope;
 use crate::process::uptime::Uptime;
 

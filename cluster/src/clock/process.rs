@@ -9,10 +9,10 @@ use nix::unistd::Pid;
 use super::error::ClockError;
 use super::injection::Injection;
 use super::payload::{self, MAPPING_BYTES, PAGE_BYTES, PATCH_BYTES, Page};
-use super::reading::{Mappings, Offset, Reading};
 use super::session::{Session, memory, on_own_thread};
 use super::settings::ClockSettings;
 use super::vdso::Vdso;
+use super::{Mappings, Offset, Reading};
 
 /// Returns whether a process's clocks match `settings`.
 pub(crate) fn is_current(pid: Pid, settings: &ClockSettings) -> Result<bool, ClockError> {

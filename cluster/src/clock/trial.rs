@@ -4,8 +4,8 @@ use basics::{Error, Result};
 use faults::{Clock, Distortion};
 use nix::unistd::Pid;
 
+use super::Mappings;
 use super::process::{change, is_current};
-use super::reading::Mappings;
 use super::settings::ClockSettings;
 
 /// One hour, far more than the error of any unpatched clock.

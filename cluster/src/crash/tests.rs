@@ -268,3 +268,22 @@ fn the_pattern_for_a_crash_matches_it_and_no_other() {
         assert!(!pattern.is_match("panic: another bug, at main (a.go:1)"));
     }
 }
+
+#[test]
+fn each_runtime_words_an_error_in_its_own_way() {
+    for (text, expected) in [
+        ("OSError: [Errno 5] Input/output error", &[Io][..]),
+        ("write wal/0.wal: no space left on device", &[NoSpace]),
+        ("database or disk is full", &[NoSpace]),
+        ("java.lang.OutOfMemoryError: Java heap space", &[NoMemory]),
+        ("Error: EMFILE: too many open files", &[NoDescriptors]),
+        ("lookup n2: server misbehaving", &[NoName, Unreachable]),
+        ("dial tcp: connection refused", &[Unreachable]),
+        ("walpb: crc mismatch", &[Damage]),
+        ("SIGBUS (bus error)", &[Io, NoSpace, Damage]),
+        ("internal error: entered unreachable code", &[]),
+        ("[Errno 57] in ratio error", &[]),
+    ] {
+        assert_eq!(Vec::from_iter(errors_in(text)), expected, "{text}");
+    }
+}

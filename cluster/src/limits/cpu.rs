@@ -19,7 +19,7 @@ use nix::unistd::Pid;
 
 use super::cgroup::{Controller, Group};
 use super::gate::Gate;
-use super::limited::{Limited, elapsed_ms, number};
+use super::{Limited, elapsed_ms, number};
 use crate::process::scope::Scope;
 use crate::process::watched::Watched;
 

@@ -10,7 +10,7 @@ use nix::errno::Errno;
 use nix::sys::resource::Resource;
 use nix::unistd::Pid;
 
-use super::limited::{Limited, number};
+use super::{Limited, number};
 use crate::process::scope;
 
 /// The limit on rounds. Each round catches processes started during the previous one.

@@ -5,7 +5,6 @@ mod draws;
 mod effect;
 mod fault;
 mod holds;
-mod profile;
 mod undo;
 
 pub(crate) mod clocks;
@@ -19,11 +18,11 @@ mod programs;
 pub(crate) mod replacement;
 pub(crate) mod versions;
 
+pub use about::Profile;
 pub(crate) use about::{About, Data, InWalks, Needs};
 pub use about::{Family, FaultError, Processes};
 pub(crate) use draws::{Draws, cards};
 pub(crate) use effect::{Effect, leaf_values};
 pub(crate) use fault::{FaultKind, Site};
 pub(crate) use holds::{Holders, Holds};
-pub use profile::Profile;
 pub(crate) use undo::Undo;

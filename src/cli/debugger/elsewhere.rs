@@ -8,7 +8,7 @@ use super::DebuggerArgs;
 use crate::judge::moment::Moment;
 use crate::plan::format::Plan;
 use crate::run::NEEDS_LINUX;
-use crate::store::stack::Stack;
+use crate::store::Stack;
 
 pub(crate) fn check_gdb() -> Result<()> {
     Err(Error::failed(NEEDS_LINUX))

@@ -19,7 +19,7 @@ use crate::plan::format::Plan;
 use crate::report::progress::inform;
 pub(crate) use crate::run::debugger::gdb::check as check_gdb;
 use crate::run::debugger::{Replayer, Session, gdb};
-use crate::store::stack::Stack;
+use crate::store::Stack;
 use crate::terminal::one_line;
 
 /// The interval at which stopped nodes look for Ctrl-C.

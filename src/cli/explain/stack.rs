@@ -18,7 +18,7 @@ use crate::search::capture::Capture;
 use crate::search::goal::Goal;
 use crate::search::replay::expect_steps;
 use crate::search::shrink::Original;
-use crate::store::stack::{self, Stack};
+use crate::store::{self, Stack};
 use crate::terminal::one_line;
 
 /// The report has the others.
@@ -108,7 +108,7 @@ pub(super) fn take(
     let stack = take_stack(&outcome.plan, outcome.folder.path(), store, &moments)?;
     outcome
         .folder
-        .write(stack::FILE, json::to_text(&stack).as_bytes())?;
+        .write(store::FILE, json::to_text(&stack).as_bytes())?;
     report::write_page(&outcome)?;
     Ok(Some(Taken {
         run: outcome.shown_path(),

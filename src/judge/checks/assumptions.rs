@@ -8,7 +8,7 @@ use super::{Checker, Method, Obligation, drivers, protocol};
 use crate::judge::coverage;
 use crate::judge::record::Record;
 use crate::notes::drivers::TestsOver;
-use crate::notes::unavailable::Unavailable;
+use crate::notes::setup::Unavailable;
 use crate::notice::UnavailableFault;
 use crate::units::amount;
 

@@ -13,7 +13,7 @@ use indexmap::IndexMap;
 use super::{Checker, Method, terms};
 use crate::judge::record::Record;
 use crate::notes::Note;
-use crate::notes::raft::{BrokenRule, RaftTrace};
+use crate::notes::ending::{BrokenRule, RaftTrace};
 use crate::plan::obligations::Obligation;
 use crate::units::amount;
 

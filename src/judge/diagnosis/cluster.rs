@@ -6,8 +6,8 @@ use faults::schedule::Event;
 use histories::FaultSpan;
 
 use super::finding::Finding;
-use super::line::{Citation, Line};
 use super::scene::{ROLE_LAG_NS, Scene, begin_ns, hits, is};
+use super::story::{Citation, Line};
 use crate::judge::checks::assertions::{self, Sequel};
 use crate::judge::checks::{drivers, logs, node_exits, replicas};
 use crate::notes::Note;

@@ -8,9 +8,9 @@ use histories::{Operation, Outcome};
 
 use super::fate::Miss;
 use super::finding::Finding;
-use super::line::Line;
 use super::scene::{Scene, end_ns, witnesses};
 use super::story;
+use super::story::Line;
 use crate::judge::checks::{digests, linearizability, positions};
 use crate::judge::failed_writes;
 use crate::judge::values::{is_refused, seen, written};

@@ -12,9 +12,9 @@ use histories::{Operation, Outcome, Position, Value};
 
 use super::data::shown_by;
 use super::finding::Finding;
-use super::line::Citation;
 use super::scene::{Scene, end_ns};
 use super::story;
+use super::story::Citation;
 use crate::judge::values::{is_read, is_refused, seen, written};
 use crate::symptom::{Responder, Symptom, SymptomKind};
 

@@ -7,8 +7,8 @@ use checkers::analyses::Analysis;
 use checkers::results::Check;
 use histories::Operation;
 
-use super::line::Line;
 use super::scene::Scene;
+use super::story::Line;
 use super::{cluster, data, outage, progress};
 use crate::judge::checks::{
     assertions, crash_image, digests, drivers, first_start, idle, joins, liveness, logs,

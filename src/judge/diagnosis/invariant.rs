@@ -4,14 +4,14 @@ use checkers::raft::Rule;
 use serde::{Deserialize, Serialize};
 
 use super::finding::Finding;
-use super::line::{Citation, Line};
 use super::scene::{ROLE_LAG_NS, Scene};
+use super::story::{Citation, Line};
 use crate::judge::checks::raft::{self, Rulings};
 use crate::judge::checks::terms::{self, votes};
 use crate::notes::Note;
+use crate::notes::ending::BrokenRule;
 use crate::notes::events::{Step, leaderships};
 use crate::notes::groups::{Group, label};
-use crate::notes::raft::BrokenRule;
 use crate::notes::roles::Roles;
 use crate::notes::watch::{Conflict, Sampled};
 use crate::symptom::{Invariant, SymptomKind};

@@ -8,8 +8,8 @@ use faults::schedule::Event;
 use histories::{Operation, Outcome};
 
 use super::finding::Finding;
-use super::line::Line;
 use super::scene::{Scene, end_ns};
+use super::story::Line;
 use crate::judge::checks::liveness;
 use crate::judge::checks::recovery::has_recovered;
 use crate::judge::values::{is_read, is_refused};

@@ -4,8 +4,8 @@
 use checkers::results::Check;
 
 use super::finding::Finding;
-use super::line::{Citation, Line};
 use super::scene::{Scene, begin_ns};
+use super::story::{Citation, Line};
 use crate::judge::checks::{joins, pre_vote, replicas};
 use crate::judge::record::Record;
 use crate::notes::ending::Unjoined;

@@ -3,8 +3,8 @@
 use std::cmp::Reverse;
 
 use super::finding::Finding;
-use super::line::{Citation, Line};
 use super::scene::Scene;
+use super::story::{Citation, Line};
 use crate::notes::Note;
 use crate::notes::incidents::{LogErrors, LoggedError, Severity};
 use crate::symptom::{SymptomKind, constant_words};

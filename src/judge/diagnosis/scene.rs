@@ -9,8 +9,8 @@ use faults::kinds::Kind;
 use histories::{Event, FaultSpan, History, Operation};
 
 use super::finding::{self, Finding};
-use super::line::{Citation, Line};
 use super::story;
+use super::story::{Citation, Line};
 use crate::judge::checks::{digests, replicas};
 use crate::notes::Note;
 use crate::notes::events::{Logged, Step};

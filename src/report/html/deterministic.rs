@@ -11,8 +11,8 @@ use maud::{Markup, html};
 use super::facts::Facts;
 use super::frame::{RIGHT, Strips, WIDTH, axis_height, time_axis};
 use super::scale::{Px, TimeAxis, in_ms};
+use crate::store::Stack;
 use crate::store::rewind::Rewind;
-use crate::store::stack::Stack;
 use crate::units::amount;
 
 const NS_PER_MS: u64 = 1_000_000;

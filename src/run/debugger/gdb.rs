@@ -14,7 +14,7 @@ use exact::debugger::Farewell;
 use tempfile::TempDir;
 
 use super::Session;
-use crate::store::stack::Stack;
+use crate::store::Stack;
 
 const ACCEPT_POLL: Duration = Duration::from_millis(10);
 

@@ -1,11 +1,10 @@
 //! Changes a cluster's members through the system's own interface. Requests are sent from the
 //! controller's host, which reaches every node during a partition.
 
-mod ids;
 mod raft_kv;
 mod requests;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use basics::{Error, Result};
@@ -13,6 +12,7 @@ use cluster::Entrance;
 use faults::target::JoinOrder;
 use faults::{Membership, Part, TargetError, Unavailable};
 use histories::Value;
+use parking_lot::Mutex;
 use serde::Serialize;
 use systems::definition::Members;
 
@@ -222,6 +222,40 @@ impl<I: Interface> Membership for Changer<I> {
     }
 }
 
+/// What the lists of members have told about one node's ids.
+#[derive(Default)]
+struct Ids {
+    known: Mutex<Known>,
+}
+
+#[derive(Default)]
+struct Known {
+    current: Option<String>,
+    removed: BTreeSet<String>,
+}
+
+impl Ids {
+    /// Takes in the node's id in a list. Returns whether it is a member's. A node that lags may
+    /// still list an id that was removed, and that does not count.
+    pub(crate) fn read(&self, id: Option<&str>) -> bool {
+        let mut known = self.known.lock();
+        let id = id.filter(|id| !known.removed.contains(*id));
+        known.current = id.map(str::to_owned).or(known.current.take());
+        id.is_some()
+    }
+
+    /// Returns the id to remove. It stays known after a removal whose answer was lost.
+    pub(crate) fn current(&self) -> Option<String> {
+        self.known.lock().current.clone()
+    }
+
+    /// Takes in that the node's removal is confirmed.
+    pub(crate) fn retire(&self) {
+        let Known { current, removed } = &mut *self.known.lock();
+        removed.extend(current.take());
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use parking_lot::Mutex;
@@ -270,5 +304,17 @@ mod tests {
         };
         let error = changer.ask(&change).await.err().map(String::from);
         assert_eq!(error.as_deref(), Some("all asked"));
+    }
+
+    #[test]
+    fn an_old_list_does_not_bring_a_removed_id_back() {
+        let ids = Ids::default();
+        let read = |id| (ids.read(id), ids.current().unwrap_or_default());
+        assert_eq!(read(Some("7")), (true, "7".to_owned()));
+        assert_eq!(read(None), (false, "7".to_owned()));
+        ids.retire();
+        assert_eq!(read(Some("7")), (false, String::new()));
+        assert_eq!(read(Some("9")), (true, "9".to_owned()));
+        assert_eq!(read(Some("7")), (false, "9".to_owned()));
     }
 }

@@ -114,11 +114,15 @@ impl<'a> Bench<'a> {
                 tell(Event::Skipped(why));
                 return Ok(Tried::Untestable);
             }
-            let mut plans = (0..wanted).zip(&mut seeds).map(|(_, added)| Plan {
-                seed: self.plan.seed.wrapping_add(added),
-                ..self.plan.clone()
-            });
-            let runs = runner.make(&mut plans).map_err(Halt::Store)?;
+            // The bisection decides anew after each round.
+            let plans = (0..wanted.min(runner.jobs))
+                .zip(&mut seeds)
+                .map(|(_, added)| Plan {
+                    seed: self.plan.seed.wrapping_add(added),
+                    ..self.plan.clone()
+                });
+            let mut runs = Vec::new();
+            (runner.each_summary(plans, |run| runs.push(run))).map_err(Halt::Store)?;
             Ok(self.count(&runs, tell))
         });
         match found {

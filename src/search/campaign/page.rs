@@ -2,7 +2,6 @@
 
 mod answers;
 mod coverage;
-mod growth;
 
 use std::path::Path;
 
@@ -15,9 +14,20 @@ use super::reservations::Reservation;
 use super::{PLANS_FOLDER, Problem, SUMMARY_FILE, Status, Summary, standing};
 use crate::report::diagnosis;
 use crate::report::html::{badge, document, fact, href};
+use crate::search::campaign::cluster_states::{ClusterStates, Growth};
 use crate::search::trials::MINIMAL_RUN;
 use crate::terminal::shortened;
 use crate::units::amount;
+
+/// The area of the curves. Their labels lie around it.
+const WIDTH: usize = 480;
+
+const HEIGHT: usize = 140;
+
+const VIEW_BOX: &str = "-60 -16 580 184";
+
+/// How many moments a curve is drawn through.
+const SAMPLES: usize = 120;
 
 /// The most rows of a table.
 const ROWS_MAX: usize = 300;
@@ -331,4 +341,44 @@ fn runs(summary: &Summary, link: Link<'_>) -> Markup {
 
 fn left_out(rows: usize) -> Markup {
     html! { @if rows > ROWS_MAX { p.muted { "The first " (ROWS_MAX) " of " (rows) " are listed." } } }
+}
+
+/// Plots the number of distinct cluster states over a campaign's time.
+fn figure(states: &ClusterStates) -> Option<Markup> {
+    let (line, all, new) = (states.line()?, states.all(), states.unprecedented());
+    let total = all.at(u64::MAX);
+    let time_ms =
+        |part: usize, whole: usize| states.until_ms().saturating_mul(part as u64) / whole as u64;
+    let y = |count: usize| HEIGHT - HEIGHT * count / total;
+    let points = |growth: &Growth| {
+        let point = |sample| {
+            format!(
+                "{},{} ",
+                WIDTH * sample / SAMPLES,
+                y(growth.at(time_ms(sample, SAMPLES)))
+            )
+        };
+        String::from_iter((0..=SAMPLES).map(point))
+    };
+    Some(html! {
+        figure.growth {
+            svg viewBox=(VIEW_BOX) role="img" aria-label="Distinct cluster states over time" {
+                @for count in [0, total / 2, total] {
+                    line.grid x1="0" x2=(WIDTH) y1=(y(count)) y2=(y(count)) {}
+                    text.time.end x="-8" y=(y(count) + 4) { (count) }
+                }
+                @for quarter in 0..=4 {
+                    @let x = WIDTH * quarter / 4;
+                    line.grid x1=(x) x2=(x) y1="0" y2=(HEIGHT) {}
+                    text.time.middle x=(x) y=(HEIGHT + 18) { (took(time_ms(quarter, 4))) }
+                }
+                polyline points=(points(&all)) {}
+                @if let Some(new) = &new { polyline.unprecedented points=(points(new)) {} }
+            }
+            figcaption.muted {
+                (line) @if new.is_some() { " (dashed)" }
+                ". While the curve rises, more time tests more."
+            }
+        }
+    })
 }

@@ -7,7 +7,7 @@ use std::io::{self, BufReader, Read, Seek, Write};
 use std::path::{Component, Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
-use crate::store::withheld::Withheld;
+use crate::store::Withheld;
 
 /// What all archives together may unpack, beyond their shares.
 const SPARE_BYTES: u64 = 1 << 30;

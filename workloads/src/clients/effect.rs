@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use basics::Error;
-use histories::Value;
+use histories::{Position, Value};
 
 use crate::operation::{Completion, Outcome};
 
@@ -59,5 +59,14 @@ impl Effect {
             path: Vec::new(),
             error: error.map(Arc::from),
         }
+    }
+}
+
+/// Builds the position of a response. Omits `as_of` for a stale read, where it guarantees nothing.
+pub(crate) fn log_position(change: Option<u64>, as_of: Option<u64>, stale: bool) -> Position {
+    Position {
+        change,
+        as_of: as_of.filter(|_| !stale),
+        stale,
     }
 }

@@ -28,13 +28,13 @@
 mod answer;
 mod probes;
 mod running;
-mod starved;
 #[cfg(test)]
 mod tests;
 
 use std::path::PathBuf;
-use std::pin::Pin;
+use std::pin::{Pin, pin};
 use std::sync::Arc;
+use std::time::Duration;
 
 use basics::quoted;
 use checkers::analyses::Consistency;
@@ -415,5 +415,32 @@ fn complete(outcome: Outcome, node: Option<Arc<str>>, error: Option<String>) -> 
         node,
         path: Vec::new(),
         error: error.filter(|_| !is_ok).map(Arc::from),
+    }
+}
+
+/// Returns how long a process has been ready to run without running. Only Linux tells that.
+fn queued_ms(pid: u32) -> Option<u64> {
+    let counters = std::fs::read_to_string(format!("/proc/{pid}/schedstat")).ok()?;
+    let queued_ns: u64 = counters.split(' ').nth(1)?.parse().ok()?;
+    Some(queued_ns / 1_000_000)
+}
+
+/// Waits for `limit_ms`, and again each time that the program was queued for most of it.
+async fn timeout<T>(
+    limit_ms: u64,
+    mut queued_ms: impl FnMut() -> u64,
+    answer: impl Future<Output = T>,
+) -> Option<T> {
+    let (mut answer, mut before_ms) = (pin!(answer), 0);
+    loop {
+        if let Ok(answer) = tokio::time::timeout(Duration::from_millis(limit_ms), &mut answer).await
+        {
+            return Some(answer);
+        }
+        let total_ms = queued_ms();
+        if total_ms.saturating_sub(before_ms) <= limit_ms / 2 {
+            return None;
+        }
+        before_ms = total_ms;
     }
 }

@@ -9,7 +9,7 @@ use std::time::Instant;
 use histories::{History, Operation, Outcome, Point};
 use rustc_hash::FxHashSet;
 
-use crate::analyses::context::AnalysisContext;
+use crate::analyses::descriptor::AnalysisContext;
 use crate::analyses::op::Op;
 use crate::engines::replay::{Replayed, replay};
 use crate::groups::grouped;

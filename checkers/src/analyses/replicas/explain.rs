@@ -3,7 +3,7 @@
 use histories::{FaultSpan, Operation, Operations, Outcome, Value};
 use rustc_hash::FxHashSet;
 
-use super::keys::{Key, Read};
+use super::{Key, Read};
 use crate::model::show;
 use crate::results::{Anomaly, Witness};
 use crate::sort::sort_few;

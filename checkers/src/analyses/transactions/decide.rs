@@ -8,7 +8,7 @@ use super::evidence::Evidence;
 use super::graph::{Derived, Graph, View};
 use super::guarantees::{self, Rows};
 use super::models::Consistency;
-use super::objects::Objects;
+use super::parse::Objects;
 use super::parse::Txns;
 use super::reads_from::ReadsFrom;
 use super::report::Report;

@@ -14,7 +14,7 @@ use super::cycles::Link;
 use super::demands::{Demand, Guarantee, Level, Order};
 use super::evidence::{Evidence, Pairs, SHOWN_MAX, cyclic};
 use super::graph::Graph;
-use super::objects::Objects;
+use super::parse::Objects;
 use super::parse::{NEVER, Txn, Txns};
 use super::reads_from::ReadsFrom;
 use super::versions::{ObservedRead, Written};

@@ -3,7 +3,7 @@
 use histories::{Events, List, Packed, Value};
 use rustc_hash::FxHashMap;
 
-use super::objects::Objects;
+use super::parse::Objects;
 
 static NIL: Value = Value::Nil;
 

@@ -3,7 +3,6 @@
 use histories::{Events, List, Operation, Operations, Outcome, Packed, Value};
 use rustc_hash::FxHashMap;
 
-use super::objects::Objects;
 use crate::analyses::tally::Tally;
 use crate::words::amount;
 
@@ -269,4 +268,13 @@ fn step(
     let is_list = || value.is_nil() || events.list(value).is_some();
     (names.objects == Objects::Registers || kind != StepKind::Read || is_list())
         .then_some((key, kind, value))
+}
+
+/// The data type that transactions operate on.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Objects {
+    /// Lists that are appended to.
+    Lists,
+    /// Registers that are overwritten.
+    Registers,
 }

@@ -17,7 +17,7 @@ use rustc_hash::FxHashMap;
 use super::cycles::Link;
 use super::demands::{Demand, Level, Order};
 use super::graph::{Derived, Graph, View};
-use super::objects::Objects;
+use super::parse::Objects;
 use super::parse::{NEVER, Txns};
 use super::versions::{Accesses, ObservedRead, Written};
 use crate::groups::Groups;

@@ -17,7 +17,7 @@ mod walk;
 use super::demands::{Demand, Guarantee};
 use super::evidence::Evidence;
 use super::graph::Graph;
-use super::objects::Objects;
+use super::parse::Objects;
 use super::parse::Txns;
 use super::versions::{Accesses, Versions};
 use crate::groups::Groups;

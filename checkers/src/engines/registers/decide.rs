@@ -5,7 +5,7 @@
 //! has looked for reads of values that no call can have written.
 
 use super::overwrite;
-use super::unwritten::unwritten;
+use super::unwritten;
 use super::zones::{self, Zones};
 use super::{OPEN, RegisterCall, RegisterHistory};
 use crate::engines::search::{Decision, LookAhead};

@@ -31,13 +31,15 @@
 //! The initial value has a virtual write that returned before all other moments.
 
 mod clusters;
-mod conflict;
 #[cfg(test)]
 mod tests;
 
 use super::{OPEN, RegisterHistory};
 use crate::model::Access;
 use clusters::{Clusters, NEVER};
+
+/// The maximum number of compare-and-sets reported for a chain that has no first write.
+const CHAIN_SHOWN_MAX: usize = 4;
 
 /// The result of the zone engine.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -109,7 +111,7 @@ fn check(clusters: &mut Clusters<'_>) -> Result<(), Vec<u32>> {
     let history = clusters.history;
     let mut unreached = match clusters.link() {
         Ok(linked) => linked,
-        Err(fork) => return Err(conflict::calls_at(clusters, &fork)),
+        Err(fork) => return Err(calls_at(clusters, &fork)),
     };
     // The end of the zone that starts at each place, or 0.
     let mut ends = vec![0; history.moments.len() + 1];
@@ -119,11 +121,11 @@ fn check(clusters: &mut Clusters<'_>) -> Result<(), Vec<u32>> {
             let (from, to) = zone(clusters, value, |later| unreached[later as usize] = false)?;
             ends[from as usize] = to;
         } else if cluster.write_begins == NEVER && cluster.is_read() {
-            return Err(conflict::calls_at(clusters, &[cluster.first_read_returns]));
+            return Err(calls_at(clusters, &[cluster.first_read_returns]));
         }
     }
     if let Some(value) = clusters.linked().find(|&value| unreached[value as usize]) {
-        return Err(conflict::chain_to(clusters, value));
+        return Err(chain_to(clusters, value));
     }
     let (mut forward_from, mut forward_to) = (0, 0);
     for (from, &to) in (0_u32..).zip(&ends).filter(|(_, to)| **to != 0) {
@@ -131,7 +133,7 @@ fn check(clusters: &mut Clusters<'_>) -> Result<(), Vec<u32>> {
         let is_forward = from == 0 || history.moments[from as usize - 1] & 1 == 1;
         if to < forward_to || (is_forward && from < forward_to) {
             let places = [forward_from, forward_to, from, to];
-            return Err(conflict::calls_at(clusters, &places));
+            return Err(calls_at(clusters, &places));
         }
         if is_forward {
             (forward_from, forward_to) = (from, to);
@@ -165,4 +167,49 @@ fn zone(
         }
     }
     Ok((first_return.min(last_begin), first_return.max(last_begin)))
+}
+
+/// Returns the calls at `places`, and a witness for each that is open.
+///
+/// A conflict can involve an open call whose write was observed. That call would stop counting once
+/// all calls outside the set are made open. So the set also includes a *witness*: a completed call
+/// that observed its value or a later value in its chain.
+fn calls_at(clusters: &Clusters<'_>, places: &[u32]) -> Vec<u32> {
+    let mut calls = Vec::new();
+    for call in places.iter().filter_map(|&place| clusters.call_at(place)) {
+        calls.push(call);
+        if clusters.history.calls[call as usize].returns == OPEN {
+            calls.extend(witness(clusters, call));
+        }
+    }
+    calls
+}
+
+/// Returns the compare-and-set that wrote `last`, its witness and its predecessors in the chain.
+fn chain_to(clusters: &Clusters<'_>, last: u32) -> Vec<u32> {
+    let write = |value| clusters.of_value(value).write_begins;
+    let mut calls = calls_at(clusters, &[write(last)]);
+    let chain = std::iter::successors(Some(last), |&value| clusters.previous(value));
+    let shown = chain.take(CHAIN_SHOWN_MAX);
+    calls.extend(shown.filter_map(|value| clusters.call_at(write(value))));
+    calls
+}
+
+/// Returns a witness for `call`.
+fn witness(clusters: &Clusters<'_>, call: u32) -> Option<u32> {
+    let history = clusters.history;
+    let target = history.calls[call as usize].access.shows()?;
+    let mut visited = vec![false; history.values as usize];
+    let calls = (0_u32..).zip(&history.calls);
+    for (number, call) in calls.filter(|(_, call)| call.returns != OPEN) {
+        let mut value = call.access.shows();
+        while let Some(here) = value.filter(|value| !visited[*value as usize]) {
+            if here == target {
+                return Some(number);
+            }
+            visited[here as usize] = true;
+            value = clusters.previous(here);
+        }
+    }
+    None
 }

@@ -1,6 +1,6 @@
 //! Finds the first constraint that leaves no order of the writes.
 
-use super::answer::Cause;
+use super::Cause;
 use super::facts::Call;
 use crate::engines::components::each_component;
 use crate::groups::Groups;

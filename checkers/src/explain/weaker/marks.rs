@@ -3,8 +3,8 @@
 use histories::Value;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::answer::{Answer, Cause};
 use super::stale::{self, Stale};
+use super::{Answer, Cause};
 use crate::groups::grouped;
 use crate::limits::Budget;
 use crate::model::Marks;

@@ -1,8 +1,8 @@
 //! Checks each read of a register for regularity, in one pass over the history.
 
-use super::answer::{Answer, Cause};
 use super::facts::{Facts, INITIAL};
 use super::stale::{self, Stale};
+use super::{Answer, Cause};
 use crate::model::Access;
 
 /// Checks that the register is regular. Also returns all stale reads.

@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use rustc_hash::FxHashSet;
 
-use super::answer::{Answer, Cause};
+use super::{Answer, Cause};
 use crate::limits::Budget;
 use crate::model::{Access, Interval, Model};
 

@@ -9,10 +9,10 @@
 //! among the known constraints still proves a violation. Without a cycle, a search looks for an
 //! order.
 
-use super::answer::{Answer, Cause};
 use super::facts::{Facts, INITIAL};
 use super::graph::{Constraint, first_broken};
 use super::search::Search;
+use super::{Answer, Cause};
 use crate::limits::Budget;
 use crate::model::numbered::Numbered;
 use crate::model::{Access, Interval};

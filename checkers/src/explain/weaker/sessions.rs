@@ -1,8 +1,8 @@
 //! Checks the session guarantees: monotonic reads, read your writes and writes follow reads.
 
-use super::answer::{Answer, Cause};
 use super::facts::Facts;
 use super::graph::{Constraint, first_broken};
+use super::{Answer, Cause};
 use crate::limits::Budget;
 use crate::results::Guarantee;
 

@@ -1,7 +1,7 @@
 //! Work that a verdict does not need stays within the limits, and cannot lose the verdict.
 
 use super::*;
-use crate::explain::words::CUT_SHORT;
+use crate::explain::CUT_SHORT;
 use crate::judge::parts::MANY_PARTS;
 use crate::limits::Account;
 use crate::results::{Pattern, Standing};

@@ -3,7 +3,7 @@
 use histories::Value;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::op::AppendListOp;
+use super::AppendListOp;
 
 /// How many candidates of each kind are tried to explain a violation.
 const CANDIDATES_MAX: usize = 6;

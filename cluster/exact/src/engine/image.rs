@@ -10,7 +10,7 @@ use nix::errno::Errno;
 use object::read::elf::ElfFile64;
 use object::{Endianness, Object, ObjectSymbol};
 
-use super::kernel::cpuid::ARCH_SET_CPUID;
+use super::kernel::ARCH_SET_CPUID;
 use super::kernel::page::{self, Page};
 use super::kernel::{Resume, Stop, Tracee};
 use super::threads::Progress;

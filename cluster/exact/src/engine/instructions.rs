@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::World;
-use super::kernel::{Tracee, cpuid};
+use super::kernel::{self, Tracee};
 
 /// The rate of the virtual time stamp counter.
 const CYCLES_PER_NS: u64 = 2;
@@ -27,7 +27,7 @@ fn describe(leaf: u32, subleaf: u32) -> [u32; 4] {
         (0x8000_001e, _) => [!0, 0xff, 0xff, 0],
         _ => [0; 4],
     };
-    let real = cpuid::ask(leaf, subleaf);
+    let real = kernel::ask(leaf, subleaf);
     std::array::from_fn(|at| real[at] & !hidden[at])
 }
 

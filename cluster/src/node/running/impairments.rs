@@ -8,7 +8,7 @@ use histories::Value;
 
 use super::Node;
 use crate::error::ClusterError;
-use crate::limits::limited::Limited;
+use crate::limits::Limited;
 use crate::node::life::Life;
 
 impl Node {

@@ -19,9 +19,9 @@ use super::super::ledger::began;
 use super::super::opening::Opening;
 use super::super::session::{OnLife, Place, Session};
 use super::super::wire::Healed;
+use super::Image;
 use super::bundle::{Bundle, PROGRAM};
 use super::client::{docker, docker_with_input, no_docker};
-use super::image::{self, Image};
 use crate::error::CallContext;
 use crate::process::bundled::BUNDLE;
 use crate::process::stage::{SUBCOMMAND, StageError, stage_command};
@@ -78,7 +78,7 @@ impl Lease {
         let mut known = BTreeMap::new();
         for Container { image, .. } in containers {
             if !known.contains_key(image) {
-                known.insert(image, image::inspect(image)?);
+                known.insert(image, super::inspect(image)?);
             }
         }
         let bundle = Bundle::find()?;

@@ -5,8 +5,8 @@ use faults::evidence::{DiskHits, FailpointHit, Parameters};
 use faults::kinds::{Family, Kind};
 use histories::{FaultSpan, Value};
 
+use super::{Citation, Line};
 use crate::judge::diagnosis::finding::Finding;
-use crate::judge::diagnosis::line::{Citation, Line};
 use crate::judge::diagnosis::scene::{Scene, begin_ns, is};
 use crate::judge::losses;
 use crate::units::seconds;

@@ -4,7 +4,7 @@ use faults::kinds::Kind;
 use faults::schedule::Event;
 use histories::Operation;
 
-use crate::judge::diagnosis::line::Citation;
+use super::Citation;
 use crate::judge::diagnosis::scene::{Scene, begin_ns, end_ns, hits, is};
 use crate::notes::Note;
 use crate::notes::events::Logged;

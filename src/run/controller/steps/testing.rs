@@ -7,7 +7,7 @@ use basics::{Error, Result};
 
 use super::Run;
 use crate::notes::drivers::{TestEnd, TestEnded, TestsOver};
-use crate::run::drivers::quiet::Quiet;
+use crate::run::drivers::Quiet;
 use crate::run::drivers::{Drivers, Surroundings};
 use crate::run::phase::Phase;
 

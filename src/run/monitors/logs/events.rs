@@ -13,7 +13,7 @@ use super::assertions::Book;
 use super::traces::Traces;
 use crate::notes::events::{LogEvents, Logged};
 use crate::notes::roles::storable;
-use crate::plan::raft_groups::RaftGroups;
+use crate::plan::groups::RaftGroups;
 use crate::run::phase::Signal;
 use crate::units::ms;
 

@@ -13,8 +13,8 @@ use serde_json::json;
 use systems::definition::Definition;
 
 use crate::notes::Note;
+use crate::notes::ending::{BrokenRule, RaftTrace};
 use crate::notes::events::Logged;
-use crate::notes::raft::{BrokenRule, RaftTrace};
 use crate::run::clock::Clock;
 use crate::run::system::probe::TracedRoles;
 

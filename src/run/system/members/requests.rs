@@ -9,7 +9,7 @@ use systems::Scope;
 use systems::definition::{MemberRequests, Probe};
 use tokio::net::TcpStream;
 
-use super::ids::Ids;
+use super::Ids;
 use super::{Attempt, Change, Evidence, Failed, Interface};
 use crate::run::system::System;
 use crate::run::system::probe::NodeProbe;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 
-use super::{ROWS_MAX, growth, left_out};
+use super::{ROWS_MAX, left_out};
 use crate::plan::images::Booted;
 use crate::report::html::badge;
 use crate::search::campaign::Summary;
@@ -63,7 +63,7 @@ fn of_cell(summary: &Summary, cell: &str, runs: &[&RunSummary], is_open: bool) -
                 }
             }
             @if let Some((_, why)) = &shortfall { p.warning.caveat { (why) } }
-            @if let Some(figure) = summary.cluster_states.get(cell).and_then(growth::figure) { (figure) }
+            @if let Some(figure) = summary.cluster_states.get(cell).and_then(super::figure) { (figure) }
             @if topics.is_empty() { p.muted { "No fault took effect." } } @else {
                 table.coverage {
                     thead { tr { th {} th { "covered" } th { "not covered" } } }

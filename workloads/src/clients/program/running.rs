@@ -12,8 +12,8 @@ use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 use tokio::time::timeout;
 
+use super::ProgramOptions;
 use super::answer::Answer;
-use super::{ProgramOptions, starved};
 use crate::clients::process_group::ProcessGroup;
 
 /// The size limit for a line.
@@ -121,9 +121,9 @@ impl Running {
     ) -> Result<Answer, RequestError> {
         let pid = self.child.id();
         let asking = self.ask(line, limit_ms.saturating_mul(STARVED_FACTOR_MAX));
-        let answer = starved::timeout(
+        let answer = super::timeout(
             limit_ms,
-            || pid.and_then(starved::queued_ms).unwrap_or(0),
+            || pid.and_then(super::queued_ms).unwrap_or(0),
             asking,
         )
         .await;

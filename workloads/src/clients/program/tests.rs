@@ -432,3 +432,12 @@ async fn a_probe_gets_the_programs_value_and_only_a_broken_program_a_complaint()
         );
     }
 }
+
+#[tokio::test]
+async fn the_wait_goes_on_only_while_the_program_is_queued() {
+    for readings in [&[0][..], &[5], &[9, 18, 20]] {
+        let mut left = readings.iter().copied();
+        let answer = timeout(10, || left.next().unwrap(), std::future::pending::<()>()).await;
+        assert_eq!((answer, left.next()), (None, None));
+    }
+}

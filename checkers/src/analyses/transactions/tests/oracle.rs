@@ -623,7 +623,7 @@ fn a_history_that_a_replay_explains_is_strictly_serializable() {
             objects,
             &mut Report::new(&RW_REGISTER, &[], events).tally,
         );
-        if serial::explains_reads(&txns, &Initial::new(None, objects, events).unwrap()) {
+        if explains_reads(&txns, &Initial::new(None, objects, events).unwrap()) {
             assert!(
                 holds(&drawn, objects, Consistency::StrictSerializable),
                 "{text}"

@@ -8,8 +8,8 @@ use std::array;
 
 use super::{Facts, Sight, Through};
 use crate::analyses::transactions::graph::View;
-use crate::analyses::transactions::objects::Objects;
 use crate::analyses::transactions::parse::NEVER;
+use crate::analyses::transactions::parse::Objects;
 use crate::analyses::transactions::versions::ObservedRead;
 use crate::groups::Groups;
 use crate::limits::{Budget, Exhausted};
