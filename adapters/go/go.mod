@@ -2,4 +2,4 @@
 // Vet and test a package from the module of its server in examples/rafts/.
 module whitewater/adapters
 
-go 1.19
+go 1.27

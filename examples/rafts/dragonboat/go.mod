@@ -1,8 +1,11 @@
 module whitewater/examples/dragonboat
 
-go 1.22
+go 1.27
 
-require github.com/lni/dragonboat/v3 v3.3.8
+require (
+	github.com/lni/dragonboat/v3 v3.3.8
+	whitewater/adapters v0.0.0
+)
 
 require (
 	github.com/VictoriaMetrics/metrics v1.6.2 // indirect
@@ -37,7 +40,6 @@ require (
 	golang.org/x/net v0.15.0 // indirect
 	golang.org/x/sys v0.12.0 // indirect
 	google.golang.org/protobuf v1.23.0 // indirect
-	whitewater/adapters v0.0.0
 )
 
 replace whitewater/adapters => ../../../adapters/go

@@ -1,13 +1,13 @@
 module whitewater/examples/etcd-raft
 
-go 1.26
+go 1.27
 
 require (
 	go.etcd.io/etcd/client/pkg/v3 v3.7.0
 	go.etcd.io/etcd/server/v3 v3.7.0
 	go.etcd.io/raft/v3 v3.7.0
-	go.uber.org/zap v1.27.1
-	google.golang.org/protobuf v1.36.11
+	go.uber.org/zap v1.28.0
+	google.golang.org/protobuf v1.36.12
 	whitewater/adapters v0.0.0
 )
 

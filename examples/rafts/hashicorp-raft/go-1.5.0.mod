@@ -1,6 +1,6 @@
 module whitewater/examples/hashicorp-raft
 
-go 1.19
+go 1.27
 
 require (
 	github.com/hashicorp/raft v1.5.0

@@ -1,3 +1,3 @@
 module github.com/anishathalye/porcupine
 
-go 1.19
+go 1.27
