@@ -1,7 +1,7 @@
 package dragonboat
 
 import (
-	"sort"
+	"slices"
 
 	pb "github.com/lni/dragonboat/v3/raftpb"
 
@@ -38,7 +38,7 @@ func shortenIfLong(entries []trace.Entry) []trace.Entry {
 
 func membersOf(voters, learners []uint64) trace.Members {
 	names := func(ids []uint64) []string {
-		sort.Slice(ids, func(i, j int) bool { return ids[i] < ids[j] })
+		slices.Sort(ids)
 		return trace.Names(ids)
 	}
 	return trace.Members{Voters: names(voters), Learners: names(learners)}
@@ -70,7 +70,7 @@ func messageOf(message *pb.Message, peer uint64) (trace.Message, bool) {
 	case pb.RequestVote:
 		traced = trace.Message{Kind: trace.Vote, Last: &trace.Entry{Index: message.LogIndex, Term: message.LogTerm}}
 	case pb.RequestVoteResp:
-		traced = trace.Message{Kind: trace.VoteReply, Granted: trace.Some(!message.Reject)}
+		traced = trace.Message{Kind: trace.VoteReply, Granted: new(!message.Reject)}
 	case pb.Replicate:
 		traced = trace.Message{
 			Kind:     trace.Append,

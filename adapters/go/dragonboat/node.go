@@ -118,7 +118,7 @@ func (n *node) traceChanges(hasNewMembers bool) {
 		// It replaces the whole log, but the committed entries may still wait for the state machine.
 		n.receivedSnapshot = snapshot.Index
 		n.unapplied = n.unapplied[:n.position(n.commitInMemory+1)]
-		n.writeLog(snapshot.Index+1, trace.Write{Snapshot: snapshotOf(snapshot), Truncate: trace.Some(snapshot.Index + 1)})
+		n.writeLog(snapshot.Index+1, trace.Write{Snapshot: snapshotOf(snapshot), Truncate: new(snapshot.Index + 1)})
 	}
 	if entries := entriesOf(n.untraced(n.parts.unsaved())); len(entries) > 0 {
 		n.unapplied = append(n.unapplied[:n.position(entries[0].Index)], entries...)
@@ -244,10 +244,7 @@ func (n *node) read() (served func()) {
 		n.lock.Lock()
 		defer n.lock.Unlock()
 		// The library counts a batch once it is finished, and a snapshot before the adapter hears of it.
-		index := n.parts.machine.GetLastApplied()
-		if n.applied > index {
-			index = n.applied
-		}
+		index := max(n.applied, n.parts.machine.GetLastApplied())
 		n.out.Emit(trace.Serve{ID: id, Index: index})
 	}
 }

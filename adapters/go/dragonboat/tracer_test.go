@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -189,7 +190,7 @@ func (c *cluster) retry(request func(context.Context) error) {
 
 func (c *cluster) write(id uint64, times int) {
 	c.Helper()
-	for i := 0; i < times; i++ {
+	for range times {
 		c.retry(func(ctx context.Context) error {
 			_, err := c.hosts[id].SyncPropose(ctx, c.hosts[id].GetNoOPSession(group), []byte("count"))
 			return err
@@ -263,10 +264,8 @@ func (c *cluster) lines(id uint64) (lines []line) {
 func (c *cluster) await(id uint64, what string, matches func(line) bool) {
 	c.Helper()
 	c.retry(func(context.Context) error {
-		for _, line := range c.lines(id) {
-			if matches(line) {
-				return nil
-			}
+		if slices.ContainsFunc(c.lines(id), matches) {
+			return nil
 		}
 		return fmt.Errorf("node %d has not traced %s", id, what)
 	})

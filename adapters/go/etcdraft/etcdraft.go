@@ -56,7 +56,7 @@ func (t *Trace) boot(raftStorage any) error {
 	}
 	disk := &storage{value: raftStorage}
 	t.state = ask[hardState](disk, 0, "InitialState")
-	boot := trace.Boot{Term: trace.Some(t.state.Term), Vote: t.state.vote(), Commit: t.state.Commit}
+	boot := trace.Boot{Term: new(t.state.Term), Vote: t.state.vote(), Commit: t.state.Commit}
 	boot.Members = ask[confState](disk, 1, "InitialState").traced()
 	// These are the calls that the library makes at a start. Snapshot may have effects, such as taking one.
 	first, last := ask[uint64](disk, 0, "FirstIndex"), ask[uint64](disk, 0, "LastIndex")

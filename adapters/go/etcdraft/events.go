@@ -43,7 +43,7 @@ func (m message) traced(peer uint64) (trace.Message, bool) {
 	case msgVote:
 		traced.Kind, traced.Last = trace.Vote, &trace.Entry{Index: m.Index, Term: m.LogTerm}
 	case msgVoteResp:
-		traced.Kind, traced.Granted = trace.VoteReply, trace.Some(!m.Reject)
+		traced.Kind, traced.Granted = trace.VoteReply, new(!m.Reject)
 	case msgApp:
 		traced.Kind, traced.Commit = trace.Append, m.Commit
 		traced.Previous = &trace.Entry{Index: m.Index, Term: m.LogTerm}

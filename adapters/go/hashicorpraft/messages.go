@@ -47,7 +47,7 @@ func replyMessage(request trace.Message, response any) trace.Message {
 	var isSuccess bool
 	switch response := response.(type) {
 	case *raft.RequestVoteResponse:
-		reply.Kind, reply.Term, reply.Granted = trace.VoteReply, response.Term, trace.Some(response.Granted)
+		reply.Kind, reply.Term, reply.Granted = trace.VoteReply, response.Term, new(response.Granted)
 	case *raft.InstallSnapshotResponse:
 		reply.Term, isSuccess = response.Term, response.Success
 	case *raft.AppendEntriesResponse:

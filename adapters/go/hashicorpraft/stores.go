@@ -29,7 +29,7 @@ func (t *Tracer) boot(config *raft.Config, ballots *tracedBallots, logs raft.Log
 	if err != nil {
 		return err
 	}
-	boot := trace.Boot{Term: trace.Some(ballots.term), Vote: vote}
+	boot := trace.Boot{Term: new(ballots.term), Vote: vote}
 	for _, meta := range listed { // The library also takes the newest that opens.
 		if !config.NoSnapshotRestoreOnStart {
 			_, state, err := snapshots.Open(meta.ID)
@@ -38,7 +38,7 @@ func (t *Tracer) boot(config *raft.Config, ballots *tracedBallots, logs raft.Log
 			}
 			state.Close()
 		}
-		t.snapshot, boot.Snapshot = meta.Index, trace.Some(t.snapshotEntry(meta))
+		t.snapshot, boot.Snapshot = meta.Index, new(t.snapshotEntry(meta))
 		break
 	}
 	if boot.Entries, err = t.storedEntries(logs, t.snapshot); err != nil {
@@ -233,7 +233,7 @@ func (l *tracedLogs) removal(from, to uint64) (trace.Write, error) {
 	case from <= first && to < last:
 		return trace.Write{Compact: &to}, err
 	case from <= snapshot && isInstalling: // A monotonic store is emptied after a leader's snapshot.
-		return trace.Write{Compact: &snapshot, Truncate: trace.Some(snapshot + 1)}, err
+		return trace.Write{Compact: &snapshot, Truncate: new(snapshot + 1)}, err
 	default:
 		return trace.Write{Truncate: &from}, err
 	}

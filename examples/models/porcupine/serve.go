@@ -274,7 +274,7 @@ func hashContent(value reflect.Value, depth int) (hash uint64) {
 }
 
 func mixBits(bits uint64) uint64 {
-	for round := 0; round < 3; round++ {
+	for range 3 {
 		bits = (bits + 1) * 0x9e3779b97f4a7c15
 		bits ^= bits >> 32
 	}

@@ -50,7 +50,7 @@ type contents struct {
 	Values  map[string]int64
 }
 
-func newTable() *table { return &table{contents: contents{Values: map[string]int64{}}} }
+func newTable() *table { return &table{Values: map[string]int64{}} }
 
 func digestOf(key string, value int64) uint32 {
 	return crc32.ChecksumIEEE(fmt.Appendf(nil, "%s=%d", key, value))

@@ -13,6 +13,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -61,11 +62,9 @@ const (
 func choice(name string, values ...string) *string {
 	chosen := values[0]
 	flag.Func(name, strings.Join(values, " or "), func(given string) error {
-		for _, value := range values {
-			if given == value {
-				chosen = given
-				return nil
-			}
+		if slices.Contains(values, given) {
+			chosen = given
+			return nil
 		}
 		return fmt.Errorf("expected %s", strings.Join(values, " or "))
 	})
@@ -153,7 +152,7 @@ func (s *server) startGroup(group uint64) error {
 	}
 	members := map[uint64]dragonboat.Target{}
 	if !*joins {
-		for _, founder := range strings.Split(*founders, ",") {
+		for founder := range strings.SplitSeq(*founders, ",") {
 			number, address, _ := strings.Cut(founder, "=")
 			id, err := strconv.ParseUint(number, 10, 64)
 			if err != nil {

@@ -77,7 +77,7 @@ func (n *tracedNode) expect(patterns ...string) (lines []map[string]any) {
 			n.t.Fatalf("%s: %v", line, err)
 		}
 		summary := fmt.Sprint(fields["event"])
-		for _, name := range strings.Fields("commit granted index kind matched members peer role snapshot term vote") {
+		for name := range strings.FieldsSeq("commit granted index kind matched members peer role snapshot term vote") {
 			if len(found) < len(patterns) && strings.Contains(patterns[len(found)], " "+name+"=") {
 				summary += fmt.Sprintf(" %s=%v", name, fields[name])
 			}

@@ -120,23 +120,23 @@ func (s *server) serveKey(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	var result map[string]interface{}
+	var result map[string]any
 	var err error
 	switch r.Method {
 	case http.MethodGet:
 		read := s.trace.Read(*reads == "index" || *reads == "repeat")
 		err = s.beforeRead(ctx)
-		result = map[string]interface{}{"value": s.store.get(key)}
+		result = map[string]any{"value": s.store.get(key)}
 		if err == nil {
 			s.trace.ServeRead(read)
 		}
 	case http.MethodPut:
 		_, err = s.change(ctx, change{Key: key, New: body.Value})
-		result = map[string]interface{}{}
+		result = map[string]any{}
 	case http.MethodPost:
 		var swapped bool
 		swapped, err = s.change(ctx, change{Key: key, Old: body.Old, New: body.New})
-		result = map[string]interface{}{"swapped": swapped}
+		result = map[string]any{"swapped": swapped}
 	default:
 		http.Error(w, "expected GET, PUT or POST", http.StatusMethodNotAllowed)
 		return
@@ -197,7 +197,7 @@ func (s *server) serveStatus(w http.ResponseWriter, r *http.Request) {
 	if now.Lead == raft.None {
 		status = http.StatusServiceUnavailable
 	}
-	answer(w, status, map[string]interface{}{
+	answer(w, status, map[string]any{
 		"role": now.RaftState.String(), "term": get(now.Term), "leader": now.Lead,
 	})
 }
@@ -205,15 +205,15 @@ func (s *server) serveStatus(w http.ResponseWriter, r *http.Request) {
 func (s *store) serveDigest(w http.ResponseWriter, r *http.Request) {
 	s.RLock()
 	digest := fmt.Sprintf("%x", s.digest)
-	var body interface{} = digest
+	var body any = digest
 	if r.URL.Path == "/applied" {
-		body = map[string]interface{}{"applied": s.applied, "digest": digest, "recent": s.recent}
+		body = map[string]any{"applied": s.applied, "digest": digest, "recent": s.recent}
 	}
 	s.RUnlock()
 	answer(w, http.StatusOK, body)
 }
 
-func reply(w http.ResponseWriter, result interface{}, err error) {
+func reply(w http.ResponseWriter, result any, err error) {
 	switch err {
 	case nil:
 		answer(w, http.StatusOK, result)
@@ -224,7 +224,7 @@ func reply(w http.ResponseWriter, result interface{}, err error) {
 	}
 }
 
-func answer(w http.ResponseWriter, status int, body interface{}) {
+func answer(w http.ResponseWriter, status int, body any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
 	json.NewEncoder(w).Encode(body)

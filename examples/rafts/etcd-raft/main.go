@@ -23,6 +23,7 @@ import (
 	"log"
 	"net/http"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -117,11 +118,9 @@ func must(what string, err error) {
 func choice(name, usage string, values ...string) *string {
 	chosen := values[0]
 	flag.Func(name, usage+": "+strings.Join(values, ", "), func(typed string) error {
-		for _, value := range values {
-			if typed == value {
-				chosen = typed
-				return nil
-			}
+		if slices.Contains(values, typed) {
+			chosen = typed
+			return nil
 		}
 		return fmt.Errorf("expected one of %s", strings.Join(values, ", "))
 	})

@@ -6,8 +6,6 @@ package main
 
 import (
 	"log"
-	"math/rand"
-	"time"
 
 	"go.etcd.io/etcd/raft"
 	"go.etcd.io/etcd/raft/raftpb"
@@ -49,6 +47,5 @@ func (s *server) configure(*raft.Config) func(raft.Ready, raft.BasicStatus) {
 	if *async == "true" {
 		log.Fatal("3.4 has no AsyncStorageWrites (hint: pass --versions 3.7.0 to whitewater)")
 	}
-	rand.Seed(time.Now().UnixNano() + int64(*id)) // Go 1.19, as in Debian 12, does not seed it.
 	return s.work
 }

@@ -30,6 +30,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -94,7 +95,7 @@ func hash(key string, value json.RawMessage) uint64 {
 }
 
 // Apply applies a committed change, and reports whether the old value matched.
-func (s *store) Apply(entry *raft.Log) interface{} {
+func (s *store) Apply(entry *raft.Log) any {
 	var c change
 	if err := json.Unmarshal(entry.Data, &c); err != nil {
 		log.Fatalf("entry %d of the log is no change: %v", entry.Index, err)
@@ -119,8 +120,8 @@ func (s *store) Apply(entry *raft.Log) interface{} {
 // A batchingStore is a raft.BatchingFSM.
 type batchingStore struct{ *store }
 
-func (s batchingStore) ApplyBatch(entries []*raft.Log) []interface{} {
-	results := make([]interface{}, len(entries))
+func (s batchingStore) ApplyBatch(entries []*raft.Log) []any {
+	results := make([]any, len(entries))
 	for i, entry := range entries {
 		if entry.Type == raft.LogCommand {
 			results[i] = s.Apply(entry)
@@ -337,19 +338,19 @@ func (s *server) serveKey(w http.ResponseWriter, r *http.Request) {
 		} else {
 			value := s.store.get(key)
 			s.trace.ServeRead(read)
-			answer(w, http.StatusOK, map[string]interface{}{"value": value})
+			answer(w, http.StatusOK, map[string]any{"value": value})
 		}
 	case http.MethodPut:
 		if _, err := s.change(change{Key: key, New: body.Value}); err != nil {
 			s.refuse(w, r, err)
 		} else {
-			answer(w, http.StatusOK, map[string]interface{}{})
+			answer(w, http.StatusOK, map[string]any{})
 		}
 	case http.MethodPost:
 		if swapped, err := s.change(change{Key: key, Old: body.Old, New: body.New}); err != nil {
 			s.refuse(w, r, err)
 		} else {
-			answer(w, http.StatusOK, map[string]interface{}{"swapped": swapped})
+			answer(w, http.StatusOK, map[string]any{"swapped": swapped})
 		}
 	default:
 		http.Error(w, "expected GET, PUT or POST", http.StatusMethodNotAllowed)
@@ -375,10 +376,8 @@ func (s *server) remove(id raft.ServerID, _ raft.ServerAddress) error {
 }
 
 func (s *server) makeLearner(id raft.ServerID, address raft.ServerAddress) error {
-	for _, voter := range s.members()["voters"] {
-		if voter == id {
-			return s.raft.DemoteVoter(id, 0, election()).Error()
-		}
+	if slices.Contains(s.members()["voters"], id) {
+		return s.raft.DemoteVoter(id, 0, election()).Error()
 	}
 	return s.raft.AddNonvoter(id, address, 0, election()).Error()
 }
@@ -431,7 +430,7 @@ func (s *server) serveStatus(w http.ResponseWriter, r *http.Request) {
 	if leader == "" {
 		status = http.StatusServiceUnavailable
 	}
-	answer(w, status, map[string]interface{}{
+	answer(w, status, map[string]any{
 		"role": stats["state"], "term": json.Number(stats["term"]), "leader": leader,
 	})
 }
@@ -439,15 +438,15 @@ func (s *server) serveStatus(w http.ResponseWriter, r *http.Request) {
 func (s *store) serveDigest(w http.ResponseWriter, r *http.Request) {
 	s.RLock()
 	digest := fmt.Sprintf("%x", s.digest)
-	var body interface{} = digest
+	var body any = digest
 	if r.URL.Path == "/applied" {
-		body = map[string]interface{}{"applied": s.Applied, "digest": digest, "recent": s.recent}
+		body = map[string]any{"applied": s.Applied, "digest": digest, "recent": s.recent}
 	}
 	s.RUnlock()
 	answer(w, http.StatusOK, body)
 }
 
-func answer(w http.ResponseWriter, status int, body interface{}) {
+func answer(w http.ResponseWriter, status int, body any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
 	json.NewEncoder(w).Encode(body)
@@ -503,7 +502,7 @@ func start(store *store) (*server, error) {
 	// Every node begins with the same members. One that has a log knows them from there.
 	if !*join {
 		var members raft.Configuration
-		for _, ip := range strings.Split(*cluster, ",") {
+		for ip := range strings.SplitSeq(*cluster, ",") {
 			members.Servers = append(members.Servers, member(ip))
 		}
 		err = raft.BootstrapCluster(config, entries, disk, snapshots, network, members)
@@ -565,11 +564,9 @@ func syncFolder(path string) error {
 func choice(name, usage string, values ...string) *string {
 	chosen := values[0]
 	flag.Func(name, usage+": "+strings.Join(values, ", "), func(typed string) error {
-		for _, value := range values {
-			if typed == value {
-				chosen = typed
-				return nil
-			}
+		if slices.Contains(values, typed) {
+			chosen = typed
+			return nil
 		}
 		return fmt.Errorf("expected one of %s", strings.Join(values, ", "))
 	})
@@ -588,7 +585,7 @@ func parseFlags() (peer string) {
 
 func main() {
 	peer := parseFlags()
-	store := &store{state: state{Values: make(map[string]json.RawMessage)}}
+	store := &store{Values: make(map[string]json.RawMessage)}
 	if *tracing == "off" {
 		os.Unsetenv("WHITEWATER_RAFT_TRACE")
 	}

@@ -6,11 +6,8 @@ import (
 )
 
 // An Event is one of this file's types with a method name. Zero values of optional fields are left out.
-// Where zero has a meaning of its own, the field is a pointer: see Some.
+// Where zero has a meaning of its own, the field is a pointer.
 type Event interface{ name() string }
-
-// Some returns a pointer to a value, for an optional field.
-func Some[T any](value T) *T { return &value }
 
 // An ID names a write, a read or a request. Zero is none.
 type ID uint64

@@ -16,8 +16,8 @@ func TestLinesKeepTheZerosThatHaveAMeaning(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer writer.Close()
-	writer.Emit(Boot{Term: Some[uint64](0), Members: &Members{}})
-	writer.EmitAt("raft.go:7", Send{Kind: VoteReply, Peer: "n2", Granted: Some(false)})
+	writer.Emit(Boot{Term: new(uint64(0)), Members: &Members{}})
+	writer.EmitAt("raft.go:7", Send{Kind: VoteReply, Peer: "n2", Granted: new(false)})
 	writer.For("n1", "g").Emit(Synced{})
 	writer.Emit(Serve{ID: writer.NewID()})
 	const expected = `{"node":"n1","seq":1,"event":"boot","term":0,"members":{"voters":[]}}
