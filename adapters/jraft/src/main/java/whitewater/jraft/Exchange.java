@@ -7,12 +7,11 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 
 /** A request of Raft and its reply, as the trace writes them. It keeps none of the request's data. */
 final class Exchange {
-    static final List<String> REQUESTS = Arrays.asList(
+    static final List<String> REQUESTS = List.of(
         RequestVoteRequest.class.getName(), AppendEntriesRequest.class.getName(), InstallSnapshotRequest.class.getName());
 
     final String group;
@@ -34,17 +33,15 @@ final class Exchange {
 
     /** Returns null for other requests, such as pre-votes. */
     static Exchange of(Object request) {
-        if (request instanceof AppendEntriesRequest) {
-            return of((AppendEntriesRequest) request);
+        if (request instanceof AppendEntriesRequest append) {
+            return of(append);
         }
-        if (request instanceof InstallSnapshotRequest) {
-            InstallSnapshotRequest offer = (InstallSnapshotRequest) request;
+        if (request instanceof InstallSnapshotRequest offer) {
             Json fields = message("snapshot", offer.getTerm()).and("last", Shapes.snapshot(offer.getMeta()));
             long matched = offer.getMeta().getLastIncludedIndex();
             return new Exchange(offer.getGroupId(), offer.getServerId(), offer.getPeerId(), true, fields, matched);
         }
-        if (request instanceof RequestVoteRequest && !((RequestVoteRequest) request).getPreVote()) {
-            RequestVoteRequest vote = (RequestVoteRequest) request;
+        if (request instanceof RequestVoteRequest vote && !vote.getPreVote()) {
             Json fields = message("vote", vote.getTerm()).and("last", Shapes.position(vote.getLastLogIndex(), vote.getLastLogTerm()));
             return new Exchange(vote.getGroupId(), vote.getServerId(), vote.getPeerId(), false, fields, null);
         }
@@ -73,16 +70,13 @@ final class Exchange {
 
     /** Returns null for an error, which has no term and which the library treats like a lost reply. */
     Json reply(Object response) {
-        if (response instanceof AppendEntriesResponse) {
-            AppendEntriesResponse reply = (AppendEntriesResponse) response;
+        if (response instanceof AppendEntriesResponse reply) {
             return reply.hasErrorResponse() ? null : acknowledgement(reply.getTerm(), reply.getSuccess());
         }
-        if (response instanceof InstallSnapshotResponse) {
-            InstallSnapshotResponse reply = (InstallSnapshotResponse) response;
+        if (response instanceof InstallSnapshotResponse reply) {
             return reply.hasErrorResponse() ? null : acknowledgement(reply.getTerm(), reply.getSuccess());
         }
-        if (response instanceof RequestVoteResponse) {
-            RequestVoteResponse reply = (RequestVoteResponse) response;
+        if (response instanceof RequestVoteResponse reply) {
             return reply.hasErrorResponse() ? null : message("vote_reply", reply.getTerm()).and("granted", reply.getGranted());
         }
         return null;

@@ -176,8 +176,8 @@ final class Hooks {
                 Json reply = exchange.reply(response);
                 trace.message("receive", exchange.receiver, reply == null ? null : reply.and("id", id));
             });
-        } else if (args[1] instanceof ReadIndexRequest) {
-            String leader = Shapes.name(((ReadIndexRequest) args[1]).getPeerId());
+        } else if (args[1] instanceof ReadIndexRequest read) {
+            String leader = Shapes.name(read.getPeerId());
             onResponse(args, response -> {
                 if (response instanceof ReadIndexResponse) {
                     trace.readAnswered(leader);

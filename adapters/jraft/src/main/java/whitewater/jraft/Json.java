@@ -34,24 +34,24 @@ final class Json {
 
     private static void append(StringBuilder text, Object value) {
         String separator = "";
-        if (value instanceof Json) {
+        if (value instanceof Json object) {
             text.append('{');
-            for (Map.Entry<String, Object> field : ((Json) value).fields.entrySet()) {
+            for (Map.Entry<String, Object> field : object.fields.entrySet()) {
                 append(text.append(separator), field.getKey());
                 append(text.append(':'), field.getValue());
                 separator = ",";
             }
             text.append('}');
-        } else if (value instanceof List) {
+        } else if (value instanceof List<?> list) {
             text.append('[');
-            for (Object element : (List<?>) value) {
+            for (Object element : list) {
                 append(text.append(separator), element);
                 separator = ",";
             }
             text.append(']');
-        } else if (value instanceof String) {
+        } else if (value instanceof String string) {
             text.append('"');
-            for (char letter : ((String) value).toCharArray()) {
+            for (char letter : string.toCharArray()) {
                 if (letter < ' ' || letter == '"' || letter == '\\') {
                     text.append(String.format("\\u%04x", (int) letter));
                 } else {

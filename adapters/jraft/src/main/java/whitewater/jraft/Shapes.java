@@ -14,7 +14,7 @@ final class Shapes {
 
     /** Takes a PeerId or its text. The election priority is left out, because only some places have it. */
     static String name(Object peer) {
-        PeerId id = peer instanceof PeerId ? (PeerId) peer : PeerId.parsePeer(peer.toString());
+        PeerId id = peer instanceof PeerId given ? given : PeerId.parsePeer(peer.toString());
         return id == null ? peer.toString() : new PeerId(id.getEndpoint(), id.getIdx()).toString();
     }
 

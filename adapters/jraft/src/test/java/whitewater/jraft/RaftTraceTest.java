@@ -1,10 +1,10 @@
 package whitewater.jraft;
 
-import static org.junit.Assert.assertEquals;
-import static org.junit.Assert.assertSame;
-import static org.junit.Assert.assertThrows;
-import static org.junit.Assert.assertTrue;
-import static org.junit.Assume.assumeTrue;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.alipay.sofa.jraft.Iterator;
 import com.alipay.sofa.jraft.JRaftServiceFactory;
@@ -20,24 +20,21 @@ import com.alipay.sofa.jraft.option.NodeOptions;
 import com.alipay.sofa.jraft.rpc.RaftRpcServerFactory;
 import com.alipay.sofa.jraft.rpc.RpcServer;
 import com.alipay.sofa.jraft.util.RpcFactoryHelper;
-import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
-import java.util.Arrays;
-import java.util.Collections;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
-import org.junit.Rule;
-import org.junit.Test;
-import org.junit.rules.TemporaryFolder;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
-public class RaftTraceTest {
+class RaftTraceTest {
     private static final PeerId SELF = new PeerId("127.0.0.1", 1);
 
-    @Rule
-    public final TemporaryFolder folder = new TemporaryFolder();
+    @TempDir
+    Path folder;
 
     /** A lone node has no use for a network, so this server is never started. */
     private static RpcServer server() {
@@ -45,7 +42,7 @@ public class RaftTraceTest {
     }
 
     @Test
-    public void doesNothingWithoutItsVariable() {
+    void doesNothingWithoutItsVariable() {
         assumeTrue(System.getenv("WHITEWATER_RAFT_TRACE") == null);
         RpcServer server = server();
         assertSame(server, RaftTrace.wrap(server));
@@ -56,32 +53,33 @@ public class RaftTraceTest {
     }
 
     @Test
-    public void refusesOtherVersions() {
+    void refusesOtherVersions() {
         Internals.requireKnown(Internals.libraryVersion());
         assertTrue(assertThrows(IllegalStateException.class, () -> Internals.requireKnown("1.4.0")).getMessage().contains("1.4.0"));
         assertThrows(IllegalStateException.class, () -> Internals.requireKnown(null));
     }
 
     @Test
-    public void refusesToTraceWithoutRequests() throws IOException {
-        Tracer tracer = new Tracer(folder.newFile().getPath());
+    void refusesToTraceWithoutRequests() throws IOException {
+        Tracer tracer = new Tracer(folder.resolve("trace").toString());
         RpcServer server = server();
         tracer.wrap(server);
         RaftRpcServerFactory.addRaftRequestProcessors(server);
         assertThrows(IllegalStateException.class, () -> tracer.install(new NodeOptions(), id -> id));
     }
 
-    @Test(timeout = 120_000)
-    public void tracesEachStepOfALoneNode() throws Exception {
-        File trace = folder.newFile();
-        Tracer tracer = new Tracer(trace.getPath());
+    @Test
+    @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void tracesEachStepOfALoneNode() throws Exception {
+        Path trace = folder.resolve("trace");
+        Tracer tracer = new Tracer(trace.toString());
         RpcServer server = tracer.wrap(server());
         RaftRpcServerFactory.addRaftRequestProcessors(server);
         CompletableFuture<Long> leads = new CompletableFuture<>();
         NodeOptions options = new NodeOptions();
-        options.setLogUri(folder.newFolder().getPath());
-        options.setRaftMetaUri(folder.newFolder().getPath());
-        options.setInitialConf(new Configuration(Collections.singletonList(SELF)));
+        options.setLogUri(Files.createDirectory(folder.resolve("log")).toString());
+        options.setRaftMetaUri(Files.createDirectory(folder.resolve("meta")).toString());
+        options.setInitialConf(new Configuration(List.of(SELF)));
         options.setFsm(new StateMachineAdapter() {
             @Override
             public void onLeaderStart(long term) {
@@ -115,12 +113,12 @@ public class RaftTraceTest {
         service.shutdown();
         service.join();
 
-        List<String> lines = Files.readAllLines(trace.toPath());
+        List<String> lines = Files.readAllLines(trace);
         assertTrue(lines.get(0).startsWith("{\"node\":\"127.0.0.1:1\",\"group\":\"the test\",\"seq\":1,"));
         List<String> events = lines.stream()
             .map(line -> line.replace("\"", "").replace(SELF.toString(), "me").replaceAll(".*event:|}$", ""))
-            .collect(Collectors.toList());
-        assertEquals(Arrays.asList(
+            .toList();
+        assertEquals(List.of(
             "boot,term:0,entries:[],members:{voters:[me]}",
             "role,role:follower,term:0",
             "role,role:candidate,term:1",

@@ -1,18 +1,18 @@
 package whitewater.jraft;
 
-import static org.junit.Assert.assertEquals;
-import static org.junit.Assert.assertFalse;
-import static org.junit.Assert.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.io.Closeable;
 import java.io.Flushable;
 import java.io.IOException;
 import java.io.StringWriter;
-import org.junit.Test;
+import org.junit.jupiter.api.Test;
 
-public class TapTest {
+class TapTest {
     @Test
-    public void hasTheInterfacesOfItsTargetAndNoOthers() throws IOException {
+    void hasTheInterfacesOfItsTargetAndNoOthers() throws IOException {
         StringWriter target = new StringWriter();
         Flushable tapped = Tap.on(Flushable.class, target).build();
         ((Appendable) tapped).append("forwarded");
@@ -21,7 +21,7 @@ public class TapTest {
     }
 
     @Test
-    public void throwsWhatItsTargetThrows() {
+    void throwsWhatItsTargetThrows() {
         Closeable tapped = Tap.on(Closeable.class, () -> {
             throw new IOException("its own");
         }).build();
