@@ -8,12 +8,11 @@ import argparse
 import json
 import re
 import subprocess
+import tomllib
 from collections import Counter
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-
-import tomllib
 
 GALLERY = Path(__file__).resolve().parent.parent / "examples/rafts"
 ENDS_NODE = {"kill", "restart", "power-loss", "reboot", "crash-loop", "kill-at-start", "torn-write", "replace"}

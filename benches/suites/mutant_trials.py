@@ -6,7 +6,7 @@ import re
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, replace
-from enum import Enum
+from enum import StrEnum
 from functools import partial
 from pathlib import Path
 
@@ -24,7 +24,7 @@ UNIT_SECONDS = {"ms": 0.001, "s": 1, "m": 60, "h": 3600}
 CAMPAIGN_SECONDS_MIN = 30
 
 
-class Outcome(str, Enum):
+class Outcome(StrEnum):
     FOUND = "found"
     MISSED = "missed"
     NEEDS_NO_FAULT = "fails without a fault"

@@ -46,7 +46,7 @@ def plan(runner: Runner, arguments: argparse.Namespace, built: list[tuple[Mutant
 def print_table(trials: list[Trial], results: list[Result]) -> None:
     print("| mutant | seed | outcome | after | checks | cause |\n|---|---|---|---|---|---|")
     for trial, result in sorted(zip(trials, results, strict=True), key=lambda row: row[0].mutant.name):
-        cells = [trial.mutant.name, trial.seed, result.outcome.value, f"{result.seconds} s", result.check, result.cause]
+        cells = [trial.mutant.name, trial.seed, result.outcome, f"{result.seconds} s", result.check, result.cause]
         print("|", " | ".join(map(str, cells)), "|")
     found = sum(result.outcome is Outcome.FOUND for result in results)
     print(f"\nfound {found} of {len(results)} ({found / len(results):.0%})")
@@ -68,7 +68,7 @@ def measure(runner: Runner, arguments: argparse.Namespace) -> None:
     def carry_out(trial: Trial) -> Json:
         is_proof = arguments.step == "prove"
         result = trial.prove() if is_proof else trial.search(arguments.time, campaign_options(arguments))
-        print(f"{trial.mutant.name}, seed {trial.seed}: {result.outcome.value}. {result.reason}", file=sys.stderr)
+        print(f"{trial.mutant.name}, seed {trial.seed}: {result.outcome}. {result.reason}", file=sys.stderr)
         return asdict(result)
 
     def result_of(trial: Trial) -> Result:

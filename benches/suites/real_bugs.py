@@ -6,6 +6,7 @@ import re
 import shutil
 import subprocess
 import sys
+import tomllib
 import zlib
 from contextlib import suppress
 from dataclasses import dataclass, replace
@@ -13,7 +14,6 @@ from functools import cache
 from itertools import pairwise, product
 from pathlib import Path
 
-import tomllib
 from mutant import Failure
 from runner import ROOT, Json, Runner, Suite
 

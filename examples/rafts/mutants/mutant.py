@@ -3,12 +3,12 @@
 import json
 import os
 import re
+import tomllib
 import zlib
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-import tomllib
 from marks import marked
 
 HERE = Path(__file__).resolve().parent

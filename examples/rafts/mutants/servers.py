@@ -5,11 +5,11 @@ import json
 import os
 import shutil
 import subprocess
+import tomllib
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
-import tomllib
 from marks import MARK
 from mutant import HERE, Edit, Failure
 
