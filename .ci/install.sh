@@ -4,6 +4,7 @@
 may_lack=.ci/may-lack.txt
 
 say "packages"
+.ci/require go node python3
 wanted=()
 command -v cc >/dev/null || wanted+=(gcc libc6-dev)
 command -v gdb >/dev/null || wanted+=(gdb)
@@ -18,11 +19,11 @@ command -v ssh >/dev/null || wanted+=(openssh-client)
 command -v ip >/dev/null || wanted+=(iproute2)
 # Containers, of an engine that the tests start in namespaces.
 command -v docker >/dev/null && [ -x /usr/sbin/dockerd ] || wanted+=(docker.io iptables)
-command -v python3 >/dev/null && python3 -c "import http.server" || wanted+=(python3)
+# For other users, ssh and containers, which may not reach the python3 of our PATH.
+/usr/bin/python3 -c "import http.server" 2>/dev/null || wanted+=(python3)
 python3 -c "import ensurepip" 2>/dev/null || wanted+=(python3-venv)
 command -v parallel >/dev/null || wanted+=(parallel)
 command -v git >/dev/null || wanted+=(git)
-command -v go >/dev/null || wanted+=(golang-go)
 command -v curl >/dev/null || wanted+=(curl)
 command -v sudo >/dev/null || wanted+=(sudo)
 # The disk's model is compared with ext4.
@@ -43,9 +44,12 @@ if [ "${#wanted[@]}" -gt 0 ]; then
 fi
 # The SDK for assertions and gRPC, for nodes in Python.
 export PYTHONPATH=$PWD/target/python-sdk
-if [ ! -d "$PYTHONPATH/grpc_reflection" ]; then
-  python3 -m venv target/python-pip
-  target/python-pip/bin/pip install --quiet --disable-pip-version-check --upgrade --target "$PYTHONPATH" \
-    antithesis==0.4.0 grpcio==1.76.0 grpcio-tools==1.76.0 grpcio-reflection==1.76.0
+pins=(antithesis==0.4.0 grpcio==1.86.1 grpcio-tools==1.86.1 grpcio-reflection==1.86.1)
+# gRPC's wheels fit only one version of Python.
+stamp="$(python3 --version) ${pins[*]}"
+if [ "$(cat "$PYTHONPATH/stamp" 2>/dev/null)" != "$stamp" ]; then
+  rm -rf "$PYTHONPATH"
+  python3 -m venv --clear target/python-pip
+  target/python-pip/bin/pip install --quiet --disable-pip-version-check --target "$PYTHONPATH" "${pins[@]}"
+  echo "$stamp" >"$PYTHONPATH/stamp"
 fi
-source .ci/go.sh
