@@ -25,7 +25,7 @@ jobs:
     timeout-minutes: ${{ (inputs.full || github.event.schedule) && 330 || 90 }}
     # The scripts install Debian's packages. The tests make namespaces, cgroups and FUSE mounts.
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       options: --privileged --init
     env:
       # A checkout gives every file a new time, and the cache keeps only the first build of a lock file.
@@ -36,11 +36,16 @@ jobs:
         with:
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      # Debian's Go is too old for the current Raft libraries.
       - uses: actions/setup-go@v7
         with:
-          go-version-file: examples/rafts/etcd-raft/go.mod
+          go-version-file: adapters/go/go.mod
           cache: false
+      # Debian's are too old, and the builds of actions/setup-python are for Ubuntu.
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: .ci/toolchains /opt/toolchains python3 node java cc && echo /opt/toolchains/bin >>"$GITHUB_PATH"
       - run: rustup component add clippy rustfmt
       - run: rustup target add aarch64-unknown-linux-gnu
       - uses: actions/cache@v5
@@ -54,6 +59,6 @@ jobs:
             target/linters
             target/mdbook
             target/rafts
-          key: build-rust-1.95-${{ hashFiles('**/Cargo.lock', '**/go.sum', 'Cargo.toml', '.ci/lint*') }}
-          restore-keys: build-rust-1.95-
+          key: build-rust-1.100-${{ hashFiles('**/Cargo.lock', '**/go.sum', 'Cargo.toml', '.ci/lint*') }}
+          restore-keys: build-rust-1.100-
       - run: .ci/"$SCRIPT"

@@ -13,7 +13,7 @@ jobs:
     timeout-minutes: 120
     # The trials make namespaces and FUSE mounts.
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       options: --privileged --init
     env:
       WHITEWATER_RELEASES: ${{ vars.WHITEWATER_RELEASES || format('{0}/{1}/releases/download', github.server_url, github.repository) }}
@@ -22,8 +22,14 @@ jobs:
         with:
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      # Debian's Python is too old, and the builds of actions/setup-python are for Ubuntu.
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: .ci/toolchains /opt/toolchains python3 && echo /opt/toolchains/bin >>"$GITHUB_PATH"
       - run: rustup target add aarch64-unknown-linux-gnu
-      - run: apt-get update && apt-get install -y --no-install-recommends cpio debootstrap procps python3-venv qemu-system-arm
+      - run: apt-get update && apt-get install -y --no-install-recommends cpio debootstrap procps qemu-system-arm
       - run: release/build target/out --tag "$GITHUB_REF_NAME"
       - name: Install from the source packages
         run: .ci/package target/installed
