@@ -156,9 +156,15 @@ const CAMPAIGN_DEFAULTS: &[(&str, &str)] = &[
         "clients rate timeout keys ops-per-key values reads value-bytes large-values",
         "varies from run to run",
     ),
-    ("nodes", "varies if the definition has `[vary]`"),
+    (
+        "nodes",
+        "varies by the definition's `[vary]`; walks also try one, four and five nodes",
+    ),
     ("profile", "explore, unless --faults or --fault-… is given"),
-    ("faults", "those of the profile, varying from run to run"),
+    (
+        "faults",
+        "those of the profile, varying from run to run; walks draw nearly every type",
+    ),
     (
         "fault-interval fault-duration fault-overlap",
         "scenarios time the faults",
@@ -167,7 +173,7 @@ const CAMPAIGN_DEFAULTS: &[(&str, &str)] = &[
     ("election-timeout", "the definition's, otherwise measured"),
     (
         "disk",
-        "the definition's, otherwise ext4; strict with --disk-faults or --faults",
+        "the definition's, otherwise ext4; strict in walks, and with --disk-faults or --faults",
     ),
 ];
 

@@ -66,7 +66,8 @@ pub struct CheckOptions {
     #[arg(long, value_name = "MEANING", default_value = "observe")]
     pub nil_reads: NilReadsArg,
     /// Meaning of a failed compare-and-set: `observed` (it saw another value) or `no-effect` (only
-    /// that it did not happen) [default: observed for jepsen-log, otherwise no-effect]
+    /// that it did not happen) [default: observed for maelstrom/lin-kv and for a Jepsen text log
+    /// outside a store, otherwise no-effect]
     #[arg(long, value_name = "MEANING")]
     pub failed_cas: Option<FailedCasArg>,
     /// Compare numbers by value, so that 17, 17.0 and "17" are equal

@@ -13,7 +13,7 @@ use super::Note;
 pub(crate) struct Tests {
     /// The names of all that the template has.
     pub names: Vec<String>,
-    /// The `finally_` or `eventually_` test of this run. Releases up to 0.1.2 chose none.
+    /// The `finally_` or `eventually_` test of this run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last: Option<String>,
 }

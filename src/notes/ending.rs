@@ -20,7 +20,7 @@ pub(crate) struct Recovery {
     pub took_ms: Option<u64>,
     #[serde(flatten)]
     pub stall: Option<Stall>,
-    /// False if an earlier release only reported the recovery of Maelstrom's nodes.
+    /// False if it is only reported, and does not count for the verdict.
     #[serde(default = "yes", skip_serializing_if = "Clone::clone")]
     pub decides: bool,
     /// The Raft groups that still had no leader, although an update had succeeded.
@@ -162,7 +162,7 @@ pub(crate) struct ReadBack {
     pub unread: u64,
     /// How many reads were answered. A queue takes many.
     pub answers: u64,
-    /// Whether an earlier release left out the older keys.
+    /// Whether the older keys were left out.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_partial: bool,
     /// How long the reads were tried after the last answer.

@@ -191,7 +191,7 @@ pub(crate) struct LoggedFailure {
     /// Set if faults had hit its process that may make a correct node give up.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub after: Option<AfterFaults>,
-    /// The fault by which an earlier release excused it.
+    /// The fault by which the run excused it, if that was not left to the checks.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub under: Option<String>,
 }

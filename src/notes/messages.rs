@@ -20,7 +20,7 @@ pub(crate) struct MessageCounts {
     pub all: Option<Traffic>,
     pub clients: Option<Traffic>,
     pub servers: Option<Traffic>,
-    /// The messages from one node to another. `None` in older histories.
+    /// The messages from one node to another.
     pub between_nodes: Option<u64>,
     pub remarks: Remarks,
     /// Keyed by the reason.

@@ -215,7 +215,8 @@ pub(crate) struct PlanArgs {
     /// Take the stacks of all threads when the run ends or is stopped, even if no node is stuck
     #[arg(long, conflicts_with = "deterministic")]
     pub stacks: bool,
-    /// Run on loopback addresses without namespaces, and so without packet and disk faults
+    /// Run on loopback addresses without namespaces, and so without packet and disk faults. Other users
+    /// of the machine can reach the nodes
     #[arg(long)]
     pub plain: bool,
     /// Run one thread at a time in virtual time, so that the same seed gives the same history

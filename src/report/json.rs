@@ -35,7 +35,7 @@ pub(crate) struct Document<'a> {
     /// The accepted problems that showed.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     accepted: BTreeSet<Accepted>,
-    /// The diagnosis in its earlier form, as a list of one entry.
+    /// The diagnosis under one name, as a list of one entry.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub causes: Vec<Cause>,
     /// How many operations there were, failed ones included.

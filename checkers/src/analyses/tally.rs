@@ -213,7 +213,7 @@ impl Tally {
     }
 }
 
-/// Names a counter for people. Its own name is a released key of the JSON output.
+/// Names a counter for people. Its own name is a documented key of the JSON output.
 fn label(counter: &str) -> &str {
     match counter {
         "strange" => "unrecognized",

@@ -323,7 +323,7 @@ pub(crate) struct Line {
     pub at_ns: u64,
     pub text: String,
     /// The events that the line rests on, each with `index` and `kind`: `invocation`, `completion`,
-    /// `fault`, `note` or `end` (the last event). Empty only in what earlier releases stored.
+    /// `fault`, `note` or `end` (the last event).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub events: Vec<Citation>,
 }

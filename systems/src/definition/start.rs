@@ -131,7 +131,7 @@ impl StartStep {
     }
 }
 
-/// Reads and writes a step that has only a command as its words, as earlier releases do.
+/// Reads and writes a step that has only a command as its words.
 mod listed {
     use std::fmt;
 

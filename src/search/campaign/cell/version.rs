@@ -17,7 +17,7 @@ const SCRIPT_BYTES_MAX: u64 = 1 << 16;
 pub(crate) struct Build {
     /// The version, or the user's label.
     pub version: String,
-    /// Of the program, its arguments and its configuration. Earlier releases did not record it.
+    /// Of the program, its arguments and its configuration.
     pub checksum: Option<u32>,
 }
 

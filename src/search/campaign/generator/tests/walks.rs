@@ -33,8 +33,9 @@ fn victim<'a>(fault: &'a Planned, parameters: &Json) -> Option<&'a str> {
     }
 }
 
+/// The quicker tests of `faults::scenario::walk` check the types and steps of single walks.
 #[test]
-#[ignore = "slow, in CI"]
+#[ignore = "slow"]
 fn ten_thousand_plans_have_every_type_pair_target_size_and_end_of_a_range() {
     let folder = tempfile::tempdir().unwrap();
     let options = format!("{} --scenarios walk", full_system(&folder));
