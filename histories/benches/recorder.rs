@@ -62,10 +62,11 @@ fn start(path: &Path) -> Result<Recorder, Box<dyn Error>> {
     let started = Instant::now();
     let clock = move || started.elapsed().as_nanos() as u64;
     Ok(Recorder::start(
+        Recorder::LINGER,
+        histories::Encoding::Jsonl,
         std::fs::File::create(path)?,
         &Header::default(),
         clock,
-        None,
     )?)
 }
 

@@ -57,7 +57,7 @@ pub use kafka::{REBALANCE_LOG, SEEK_TO_BEGINNING};
 pub use operations::{OperationIter, PackedOperation, Place, Turn, Turns};
 pub use position::Position;
 pub use recorder::{
-    Completion, Invocation, Observer, RECORDED_CHUNK_EVENTS_MAX, RecordError, Recorded, Recorder,
+    Completion, Invocation, RECORDED_CHUNK_EVENTS_MAX, RecordError, Recorded, Recorder,
 };
 pub use spans::FaultSpan;
 pub use tuples::{NotTuples, Tuples};

@@ -33,12 +33,6 @@ pub const RECORDED_CHUNK_EVENTS_MAX: usize = 4096;
 /// The longest time that an event waits for its chunk to fill, in milliseconds.
 pub(crate) const CHUNK_LINGER_MS_MAX: u64 = 50;
 
-/// The writer's polling interval.
-const LINGER: Duration = Duration::from_millis(1);
-
-/// A callback that receives each event after it is written, in order, on the writer thread.
-pub type Observer = Box<dyn FnMut(&Event) + Send>;
-
 /// A request that a client is about to send.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Invocation {
@@ -105,8 +99,8 @@ pub enum RecordError {
         /// The I/O error's message.
         message: String,
     },
-    /// The writer thread exited early because the observer panicked.
-    #[error("the writer of the history stopped: its observer failed")]
+    /// The writer thread exited early.
+    #[error("the writer of the history has stopped")]
     Stopped,
     /// The recorder has already finished.
     #[error("the history is finished already")]
@@ -153,45 +147,22 @@ enum Writer {
 }
 
 impl Recorder {
-    /// Starts a JSON lines history. See [`Recorder::start_as`].
-    ///
-    /// # Errors
-    ///
-    /// Fails in the same cases as `start_as`.
-    pub fn start(
-        out: impl Write + Send + 'static,
-        header: &Header,
-        clock: impl Fn() -> u64 + Send + Sync + 'static,
-        observer: Option<Observer>,
-    ) -> Result<Self, RecordError> {
-        Self::start_as(Encoding::Jsonl, out, header, clock, observer)
-    }
+    /// The writer's usual polling interval.
+    pub const LINGER: Duration = Duration::from_millis(1);
 
     /// Starts a history in `out`, which should not buffer: each call of `write` is a batch of whole
     /// lines, or a chunk. `clock` gives nanoseconds since the run's start. The header is written
-    /// before this returns.
+    /// before this returns. The writer lets events gather for `linger`, usually [`Recorder::LINGER`].
     ///
     /// # Errors
     ///
     /// Fails if the header cannot be written or the writer thread cannot be spawned.
-    pub fn start_as(
-        encoding: Encoding,
-        out: impl Write + Send + 'static,
-        header: &Header,
-        clock: impl Fn() -> u64 + Send + Sync + 'static,
-        observer: Option<Observer>,
-    ) -> Result<Self, RecordError> {
-        Self::start_lingering(LINGER, encoding, out, header, clock, observer)
-    }
-
-    /// Like `start_as`, with the time for which the writer lets events gather.
-    pub fn start_lingering(
+    pub fn start(
         linger: Duration,
         encoding: Encoding,
         mut out: impl Write + Send + 'static,
         header: &Header,
         clock: impl Fn() -> u64 + Send + Sync + 'static,
-        observer: Option<Observer>,
     ) -> Result<Self, RecordError> {
         let mut beginning = Vec::new();
         match encoding {
@@ -213,7 +184,7 @@ impl Recorder {
         let write = {
             let failure = failure.clone();
             let pending = Pending::new(encoding);
-            move || write_events(&events, linger, out, pending, observer, counts, &failure)
+            move || write_events(&events, linger, out, pending, counts, &failure)
         };
         let writer = thread::Builder::new()
             .name("history-writer".to_owned())
@@ -415,7 +386,6 @@ fn write_events(
     linger: Duration,
     mut out: impl Write,
     mut pending: Pending,
-    mut observer: Option<Observer>,
     mut counts: Recorded,
     failure: &OnceLock<RecordError>,
 ) -> Recorded {
@@ -455,9 +425,6 @@ fn write_events(
         bytes.clear();
         for event in batch.drain(..) {
             counts.add(&event);
-            if let Some(observer) = &mut observer {
-                observer(&event);
-            }
         }
     }
     counts

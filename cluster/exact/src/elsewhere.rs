@@ -9,7 +9,7 @@ use basics::{Error, Result};
 use crate::{Settings, Switch};
 
 /// Fails.
-pub fn supervise_with_debugger(
+pub fn supervise(
     _: &Settings,
     _: u64,
     _: Command,

@@ -120,9 +120,12 @@ struct World {
     debugger: Option<Debugger>,
 }
 
-/// Like [`supervise`](crate::supervise), but the nodes' threads stall now and then, for at most this long.
-/// With a socket, it halts and runs as a debugger orders.
-pub fn supervise_with_debugger(
+/// Runs a program, and all that it starts, until it exits. Returns its exit code. The nodes' threads stall
+/// now and then, for at most `stall_max_ms`. With a socket, it halts and runs as a debugger orders.
+///
+/// This process must have one thread, and PID, mount and network namespaces of its own. If the
+/// settings leave the nodes stopped, it never returns.
+pub fn supervise(
     settings: &Settings,
     stall_max_ms: u64,
     program: Command,

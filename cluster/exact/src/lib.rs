@@ -32,29 +32,16 @@ pub mod sdk;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::process::Command;
 
 use serde::{Deserialize, Serialize};
 
-pub use engine::supervise_with_debugger;
+pub use engine::supervise;
 pub use packet::{Body, Packet, Segment, Switch};
 pub use record::Record;
 pub use request::{Held, Plug, Request, Shift, is_inside, probe_pause};
 
 /// Where traced programs see [`Settings::folder`]. Paths reach their logs, so it never changes.
 pub const FOLDER: &str = "/dev/shm/whitewater/run";
-
-/// Runs a program, and all that it starts, until it exits. Returns its exit code.
-///
-/// This process must have one thread, and PID, mount and network namespaces of its own. If the
-/// settings leave the nodes stopped, it never returns.
-pub fn supervise(
-    settings: &Settings,
-    program: Command,
-    switch: Box<dyn Switch>,
-) -> basics::Result<u8> {
-    supervise_with_debugger(settings, 0, program, switch, None)
-}
 
 /// All that a supervisor is given besides its program.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]

@@ -243,7 +243,7 @@ fn try_deterministic() -> Result<u8, StageError> {
     };
     let mut inside = stage_command("trial").call("start a trial")?;
     inside.arg(DETERMINISTIC_INSIDE);
-    let outcome = exact::supervise(&settings, inside, Box::<Simulated>::default());
+    let outcome = exact::supervise(&settings, 0, inside, Box::<Simulated>::default(), None);
     // The folder contains only our own files.
     let _ = fs::remove_dir_all(&settings.folder);
     outcome.map_err(|error| failed(error.into()))

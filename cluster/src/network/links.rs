@@ -150,7 +150,7 @@ pub(crate) fn fit_to_switch(hosts: &[Host], buffer_bytes: usize) -> Result<(), C
         Entrance::to(Arc::clone(&host.namespace)).run(|| {
             offload::switch_off(HOST_INTERFACE).call("switch off UDP segmentation offload")?;
             let subnet = Ipv4Addr::from_bits(host.address.to_bits() & !(u32::MAX >> PREFIX_BITS));
-            let mut route = RouteMessageBuilder::<Ipv4Addr>::new()
+            let mut route = RouteMessageBuilder::<Ipv4Addr>::new_static()
                 .destination_prefix(subnet, PREFIX_BITS)
                 .output_interface(if_nametoindex(HOST_INTERFACE).call("find a host's interface")?)
                 .pref_source(host.address)

@@ -119,7 +119,7 @@ async fn route(loopback: &Loopback, host: usize, buffer_bytes: usize) -> Result<
     rules.del(first).execute().await.map_err(failed)?;
     for (start, end, holder) in loopback.routes(host) {
         let table = holder.to_bits();
-        let route = RouteMessageBuilder::<Ipv4Addr>::new()
+        let route = RouteMessageBuilder::<Ipv4Addr>::new_static()
             .destination_prefix(Ipv4Addr::new(127, 0, 0, 0), 8);
         let mut route = route
             .gateway(holder)

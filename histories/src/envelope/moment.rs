@@ -3,7 +3,6 @@
 use std::ops::Range;
 
 use jiff::civil::Date;
-use jiff::tz::Offset;
 
 use crate::scanner::Scanner;
 
@@ -117,7 +116,7 @@ fn day_s(scanner: &mut Scanner<'_>) -> Option<i64> {
     let (month, _) = part(2..3, b"-/.")?;
     let (day, _) = part(2..3, b"Tt ")?;
     let date = Date::new(year as i16, month as i8, day as i8).ok()?;
-    Some(Offset::UTC.to_timestamp(date.into()).ok()?.as_second())
+    Some(date.duration_since(Date::constant(1970, 1, 1)).as_secs())
 }
 
 fn fraction_ns(scanner: &mut Scanner<'_>) -> Option<i64> {

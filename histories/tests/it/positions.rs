@@ -155,7 +155,7 @@ fn recorded_positions_round_trip() {
     for encoding in Encoding::ALL {
         let memory = Memory::default();
         let header = Header::default();
-        let recorder = Recorder::start_as(encoding, memory.clone(), &header, || 0, None);
+        let recorder = Recorder::start(Recorder::LINGER, encoding, memory.clone(), &header, || 0);
         let recorder = recorder.expect("writing to memory succeeds");
         for position in positions {
             let invocation = Invocation {

@@ -9,7 +9,7 @@ use std::thread;
 use std::time::Duration;
 
 use histories::{
-    Completion, Encoding, Event, Fault, FaultPhase, Header, Invocation, Outcome,
+    Completion, Encoding, Fault, FaultPhase, Header, Invocation, Outcome,
     RECORDED_CHUNK_EVENTS_MAX, RecordError, Recorded, Recorder, RunInfo, Value,
 };
 
@@ -81,27 +81,30 @@ fn completion(process: u64, outcome: Outcome) -> Completion {
     }
 }
 
-/// With ten concurrent callers, the file and the observer see one order, and each recorded interval
+/// With ten concurrent callers, the file has one order, and each recorded interval
 /// contains the time when its operation really ran.
 #[test]
 fn one_order() {
     let disk = Disk::new(usize::MAX);
-    let seen: Arc<Mutex<Vec<Event>>> = Arc::default();
-    let watcher = seen.clone();
     let header = Header {
         run: Some(RunInfo {
             seed: 7,
             ..RunInfo::default()
         }),
     };
-    let observer = move |event: &Event| watcher.lock().expect("one watcher").push(event.clone());
     let time = Arc::new(AtomicU64::new(0));
     let tick = {
         let time = time.clone();
         move || time.fetch_add(1, Ordering::SeqCst)
     };
-    let recorder = Recorder::start(disk.clone(), &header, tick, Some(Box::new(observer)))
-        .expect("writing to memory succeeds");
+    let recorder = Recorder::start(
+        Recorder::LINGER,
+        Encoding::Jsonl,
+        disk.clone(),
+        &header,
+        tick,
+    )
+    .expect("writing to memory succeeds");
     thread::scope(|scope| {
         for process in 0..10 {
             let (recorder, time) = (&recorder, &time);
@@ -131,7 +134,6 @@ fn one_order() {
 
     let history = histories::read("memory", &disk.contents(), None).expect("consistent");
     assert_eq!(history.header, header);
-    assert_eq!(history.events, *seen.lock().expect("no watcher left"));
     let indexes: Vec<u64> = history.events.iter().map(|event| event.index).collect();
     assert_eq!(indexes, (0..10_000).collect::<Vec<_>>());
     assert!(history.events.times_ns().is_sorted());
@@ -143,7 +145,14 @@ fn a_clock_that_goes_back() {
     let disk = Disk::new(usize::MAX);
     let calls = AtomicUsize::new(0);
     let clock = move || [5, 3, 9][calls.fetch_add(1, Ordering::Relaxed) % 3];
-    let recorder = Recorder::start(disk.clone(), &Header::default(), clock, None).expect("started");
+    let recorder = Recorder::start(
+        Recorder::LINGER,
+        Encoding::Jsonl,
+        disk.clone(),
+        &Header::default(),
+        clock,
+    )
+    .expect("started");
     let times = [(); 3].map(|()| {
         let process = recorder.invoke(invocation(0, 1)).expect("recorded");
         process.time_ns
@@ -154,8 +163,14 @@ fn a_clock_that_goes_back() {
 #[test]
 fn faults_and_the_end() {
     let disk = Disk::new(usize::MAX);
-    let recorder =
-        Recorder::start(disk.clone(), &Header::default(), clock(), None).expect("started");
+    let recorder = Recorder::start(
+        Recorder::LINGER,
+        Encoding::Jsonl,
+        disk.clone(),
+        &Header::default(),
+        clock(),
+    )
+    .expect("started");
     let fault = Fault {
         id: 3,
         kind: "pause".into(),
@@ -207,12 +222,12 @@ fn faults_and_the_end() {
 #[test]
 fn chunks() {
     let disk = Disk::new(usize::MAX);
-    let recorder = Recorder::start_as(
+    let recorder = Recorder::start(
+        Recorder::LINGER,
         Encoding::Binary,
         disk.clone(),
         &Header::default(),
         clock(),
-        None,
     )
     .expect("started");
     let seen = histories::read("memory", &disk.contents(), None).expect("a header");
@@ -247,8 +262,14 @@ fn chunks() {
 #[test]
 fn dropped() {
     let disk = Disk::new(usize::MAX);
-    let recorder =
-        Recorder::start(disk.clone(), &Header::default(), clock(), None).expect("started");
+    let recorder = Recorder::start(
+        Recorder::LINGER,
+        Encoding::Jsonl,
+        disk.clone(),
+        &Header::default(),
+        clock(),
+    )
+    .expect("started");
     recorder.invoke(invocation(0, 1)).expect("recorded");
     drop(recorder);
     let history = histories::read("memory", &disk.contents(), None).expect("consistent");
@@ -292,7 +313,13 @@ fn a_full_disk() {
 
 /// Records ten operations. On failure, checks that later calls return the same error as `finish`.
 fn record_some(disk: &Disk) -> Result<Recorded, RecordError> {
-    let recorder = Recorder::start(disk.clone(), &Header::default(), clock(), None)?;
+    let recorder = Recorder::start(
+        Recorder::LINGER,
+        Encoding::Jsonl,
+        disk.clone(),
+        &Header::default(),
+        clock(),
+    )?;
     let record = || {
         for value in 0..10 {
             recorder.invoke(invocation(0, value))?;
@@ -311,28 +338,6 @@ fn record_some(disk: &Disk) -> Result<Recorded, RecordError> {
         );
     }
     early.and(finished)
-}
-
-/// A panicking observer stops the recording, and `finish` reports it.
-#[test]
-fn a_broken_observer() {
-    let disk = Disk::new(usize::MAX);
-    let observer = |_: &Event| panic!("a broken observer, on purpose");
-    let recorder = Recorder::start(
-        disk.clone(),
-        &Header::default(),
-        clock(),
-        Some(Box::new(observer)),
-    )
-    .expect("started");
-    recorder.invoke(invocation(0, 1)).expect("recorded");
-    assert_eq!(recorder.finish(), Err(RecordError::Stopped));
-    let history = histories::read("memory", &disk.contents(), None).expect("consistent");
-    assert_eq!(
-        history.events.len(),
-        1,
-        "the event is written before the observer runs"
-    );
 }
 
 /// The environment variable that gives the child process of [`killed`] its output path.
@@ -388,7 +393,13 @@ fn record_until_killed(path: &Path) -> ! {
         Some("bin") => Encoding::Binary,
         _ => Encoding::Jsonl,
     };
-    let recorder = Recorder::start_as(encoding, file, &Header::default(), clock(), None);
+    let recorder = Recorder::start(
+        Recorder::LINGER,
+        encoding,
+        file,
+        &Header::default(),
+        clock(),
+    );
     let recorder = recorder.expect("started");
     for index in 0..EVENTS_MAX {
         // Vary the name lengths, so that lines end at many different offsets.

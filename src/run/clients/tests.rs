@@ -63,7 +63,14 @@ async fn play(
             promised_while: None,
         },
     };
-    let recorder = Recorder::start(std::io::sink(), &Header::default(), || 0, None).unwrap();
+    let recorder = Recorder::start(
+        Recorder::LINGER,
+        histories::Encoding::Jsonl,
+        std::io::sink(),
+        &Header::default(),
+        || 0,
+    )
+    .unwrap();
     let clients = Clients::new(&plan, load, Signal::default(), &recorder, Clock::default());
     let ((ready, _), (recovered, recoveries)) = (mpsc::channel(), mpsc::channel());
     let milestones = Milestones { ready, recovered };

@@ -130,7 +130,7 @@ fn try_serve(debugger: Option<&Path>) -> Result<u8> {
     controller
         .arg0("whitewater")
         .args([sandbox::SUBCOMMAND, exact::FOLDER]);
-    exact::supervise_with_debugger(
+    exact::supervise(
         &settings,
         stall_max_ms.unwrap_or(0),
         controller,

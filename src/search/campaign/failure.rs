@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use serde::{Deserialize, Serialize};
 
 use super::Summary;
-use super::problem::{Problem, day};
+use super::problem::{Problem, day, shared_faults};
 use crate::search::rate::Rate;
 use crate::search::run_summary::RunSummary;
 use crate::search::signature::Signature;
@@ -33,7 +33,7 @@ pub(crate) struct Failure {
     pub folder: Option<PathBuf>,
     /// The example's text report.
     pub text: Option<String>,
-    /// The kinds of faults that took effect in each run of its problem, when that was last seen.
+    /// The kinds of faults that took effect in each of its runs. If it did not show, those of its problem.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub faults: BTreeSet<String>,
     /// Those that this campaign did not try, if the problem did not show.
@@ -79,8 +79,12 @@ impl Failure {
             replays: example.map_or_default(|run| run.replays),
             folder: example.and_then(|run| run.folder.clone()),
             text: example.and_then(|run| run.text.clone().or(run.reason.clone())),
-            faults: problem.map_or_default(|it| it.faults.clone()),
-            untried: problem.map_or_default(|it| it.untried_faults(summary)),
+            faults: shared_faults(&own)
+                .or(problem.map(|it| it.faults.clone()))
+                .unwrap_or_default(),
+            untried: problem
+                .filter(|_| own.is_empty())
+                .map_or_default(|it| it.untried_faults(summary)),
         }
     }
 

@@ -9,7 +9,7 @@ mod tests;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use super::problem::{Inherited, Problem, Status};
+use super::problem::{Inherited, Problem, Status, shared_faults};
 use super::{Doubt, Omission, Summary};
 use crate::search::explain::{Explanation, Need};
 use crate::search::rate::Rate;
@@ -385,12 +385,7 @@ fn conclude(problem: &mut Problem, summary: &Summary) {
         return;
     }
     problem.diagnosis.clone_from(&example.diagnosis);
-    let faults = runs
-        .iter()
-        .map(|run| BTreeSet::from_iter(run.exercised.clone()));
-    problem.faults = faults
-        .reduce(|shared, next| &shared & &next)
-        .unwrap_or_default();
+    problem.faults = shared_faults(&runs).unwrap_or_default();
     let cells = summary
         .cells
         .iter()

@@ -184,10 +184,10 @@ mod tests {
     fn failover_with(steps: &str) -> History {
         Story::foreign().tell(&format!(
             "leader {{:leader :n1 :term 1}}
-    role {{:node :n2 :term 1 :follows :n1}}
-    partition {{:id 1 :phase :inject :targets [:n1]}}
-    {steps}
-    partition {{:id 1 :phase :heal :targets [:n1]}}"
+role {{:node :n2 :term 1 :follows :n1}}
+partition {{:id 1 :phase :inject :targets [:n1]}}
+{steps}
+partition {{:id 1 :phase :heal :targets [:n1]}}"
         ))
     }
 
@@ -204,7 +204,7 @@ mod tests {
             (
                 format!(
                     "role {{:node :n1 :leads true}}\nrole {{:node :n1}}
-    role {{:node :n2 :term 1 :follows :n1 :commit 9}}\nwait 500\n{elected}"
+role {{:node :n2 :term 1 :follows :n1 :commit 9}}\nwait 500\n{elected}"
                 ),
                 vec![1_000],
             ),

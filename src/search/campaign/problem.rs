@@ -355,3 +355,11 @@ impl Problem {
 pub(super) fn day(time: &str) -> &str {
     time.get(..10).unwrap_or(time)
 }
+
+/// Returns the kinds of faults that took effect in each of these runs, if there are any runs.
+pub(super) fn shared_faults(runs: &[&RunSummary]) -> Option<BTreeSet<String>> {
+    let faults = runs
+        .iter()
+        .map(|run| BTreeSet::from_iter(run.exercised.clone()));
+    faults.reduce(|shared, next| &shared & &next)
+}

@@ -190,15 +190,15 @@ fn every_sector_holds_its_synced_content_or_a_later_version() {
 }
 
 #[test]
-fn a_plain_power_loss_keeps_the_file_of_a_synchronous_write_except_on_ext4() {
+fn a_synchronous_write_saves_no_other_page_of_its_file() {
     let program = [Append("a", 9), WriteSynced("a", HEAD), Write("a", BODY)];
-    for (model, size) in [(Strict, 9), (Ordered, 9), (Ext4, 0)] {
+    for model in [Strict, Ordered, Ext4] {
         let mut played = play(model, &program[..2]);
-        assert_eq!(played.files.has_unsynced(), model == Ext4);
+        assert!(played.files.has_unsynced());
         played = play(model, &program);
         played.files.lose_unsynced(None).unwrap();
         let state = played.state();
-        assert_eq!(length(&state, "a"), Some(2 * PAGE + size), "{model:?}");
+        assert_eq!(length(&state, "a"), Some(2 * PAGE), "{model:?}");
         let found = [0, PAGE].map(|offset| byte(&state, "a", offset).unwrap());
         assert_eq!(found, [2, INITIAL], "{model:?}");
     }

@@ -168,16 +168,9 @@ pub(super) fn start_recorder(
     };
     let clock = move || u64::try_from(clock.elapsed().as_nanos()).unwrap_or(u64::MAX);
     let header = Header { run: Some(run) };
-    match exact::is_inside() {
-        true => Recorder::start_lingering(
-            crate::run::pace::VIRTUAL_PERIOD,
-            encoding,
-            file,
-            &header,
-            clock,
-            None,
-        ),
-        false => Recorder::start_as(encoding, file, &header, clock, None),
-    }
-    .or_failed(problem)
+    let linger = match exact::is_inside() {
+        true => crate::run::pace::VIRTUAL_PERIOD,
+        false => Recorder::LINGER,
+    };
+    Recorder::start(linger, encoding, file, &header, clock).or_failed(problem)
 }
