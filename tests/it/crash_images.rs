@@ -121,7 +121,7 @@ fn a_failed_image_names_its_window_and_keeps_its_directory() {
     whitewater(&["check", text(&failed)]).expect(1);
 }
 
-/// The store syncs only its header, so all its records are unsynced. One of them is enough to fail.
+/// All copies of a record are unsynced when the store writes its header. The loss of one is enough to fail.
 #[test]
 #[ignore = "slow, in CI"]
 fn a_reordering_shrinks_to_one_lost_write_and_the_one_that_overtook_it() {
@@ -129,9 +129,9 @@ fn a_reordering_shrinks_to_one_lost_write_and_the_one_that_overtook_it() {
     let Some(engine) = FileStore::of_pages(window, "") else {
         return;
     };
-    let found = engine.run(&engine.path("plan.toml"), "only-the-header");
+    let found = engine.run(&engine.path("plan.toml"), "no-barrier");
     found.expect(1).says(&["INVALID: n1 crashed: ValueError"]);
-    let failed = engine.failed_run("only-the-header");
+    let failed = engine.failed_run("no-barrier");
     let verdict = read_json(&failed.join("verdict.json"));
     assert_documented(&verdict);
     let sentence = regex::Regex::new(
@@ -166,7 +166,7 @@ fn no_write_is_reordered_for_a_window_without_that_or_a_system_that_excludes_it(
         let Some(engine) = FileStore::of_pages(&format!("{{ {window}{reorder} }}"), lines) else {
             return;
         };
-        let spared = engine.run(&engine.path("plan.toml"), "only-the-header");
+        let spared = engine.run(&engine.path("plan.toml"), "no-barrier");
         spared.expect(0).says(&["crash images: 6 of"]);
     }
 }

@@ -278,7 +278,7 @@ fn a_breakpoint_of_a_remote_gdb_holds_on_all_nodes_and_across_restarts() {
     let printed = replay.await_printed("'\n");
     let connect = printed.rsplit('\'').nth(1).unwrap();
     let commands = format!(
-        "set sysroot /; {connect}; break listen{}",
+        "set sysroot /; {connect}; break -qualified listen{}",
         "; continue; monitor when".repeat(6)
     );
     let mut gdb = Command::new("gdb");

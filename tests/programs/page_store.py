@@ -1,4 +1,4 @@
-"""A single-node key-value store in one file. A commit writes a record, and then a header that counts the records.
+"""A single-node key-value store in one file. A commit writes copies of a record, and then a header that counts records.
 
 Arguments: the flaw and the node's address. The working directory is the data directory.
 """
@@ -8,16 +8,16 @@ import sys
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
 PAGE = 4096
+COPIES = 3
 
 flaw, address = sys.argv[1:]
 file = os.open("db", os.O_RDWR | os.O_CREAT)
 os.ftruncate(file, 10_000 * PAGE)
 os.fsync(file)
 os.fsync(os.open(".", os.O_RDONLY))
-header = os.open("db", os.O_WRONLY | os.O_DSYNC)
 
 count, values = int.from_bytes(os.pread(file, 4, 0), "big"), {}
-for number in range(1, count + 1):
+for number in range(COPIES, (count + 1) * COPIES):
     key, value = os.pread(file, PAGE, number * PAGE).rstrip(b"\0").decode().split()
     values[key] = value
 
@@ -25,12 +25,12 @@ for number in range(1, count + 1):
 def commit(key, value):
     global count
     count += 1
-    os.pwrite(file, f"{key} {value}".encode().ljust(PAGE, b"\0"), count * PAGE)
-    if flaw == "none":
+    for copy in range(COPIES):
+        os.pwrite(file, f"{key} {value}".encode().ljust(PAGE, b"\0"), (count * COPIES + copy) * PAGE)
+    if flaw != "no-barrier":
         os.fdatasync(file)
-    os.pwrite(header, count.to_bytes(4, "big"), 0)
-    if flaw == "no-barrier":
-        os.fdatasync(file)
+    os.pwrite(file, count.to_bytes(4, "big"), 0)
+    os.fdatasync(file)
     values[key] = value
 
 

@@ -71,7 +71,7 @@ impl Pattern {
         self.regex().is_match(text.as_bytes())
     }
 
-    fn replaced(&self, text: &str, by: &str) -> String {
+    pub(crate) fn replaced(&self, text: &str, by: &str) -> String {
         String::from_utf8_lossy(&self.regex().replace_all(text.as_bytes(), by.as_bytes())).into()
     }
 }
@@ -138,7 +138,7 @@ pub(super) static GDB: Stack = stack!(
     [
         r"^#\d+ +(?:0x\w+ in )?(?<function>.+?)(?:::h[0-9a-f]{16})? \(.*?\)(?: at (?<file>\S+):(?<line>\d+)| from \S+)?$"
     ],
-    r"(?: in|#\d+) +(?:\?\?|_|<?(?:std|core|alloc|tokio|mio|parking_lot\w*)::|<?[^ ]+ as (?:std|core)::|(?:syscall|clone3?|start_thread|futex\w*|pthread_\w+|epoll_p?wait) )|/lib(?:c|pthread|stdc\+\+)\.so|sysdeps/|nptl/",
+    r"(?: in|#\d+) +(?:\?\?|_|<*(?:std|core|alloc|tokio|mio|parking_lot\w*)::|<?[^ ]+ as (?:std|core)::|(?:syscall|clone3?|start_thread|futex\w*|pthread_\w+|epoll_p?wait) )|/lib(?:c|pthread|stdc\+\+)\.so|sysdeps/|nptl/",
     false
 );
 static NODE: Stack = stack!(

@@ -32,6 +32,8 @@ static FORMATS: [(Pattern, &Stack); 4] = [
     ),
     (pattern(r"^Thread \d+ \(.*\):$"), &GDB),
 ];
+/// What gdb prints after the name of a Rust crate that has no debugging information. Each build has another.
+static CRATE_HASH: Pattern = pattern(r"\[[0-9a-f]{8,16}\]::");
 static BLOCKED: Pattern = pattern(
     r"\A.*\[(?:chan send|sync\.(?:RW)?Mutex|semacquire)|State: BLOCKED|\.locks\.Reentrant\S*Lock\.lock|pthread_(?:mutex_|rwlock_(?:rd|wr))lock|lock_contended|lock_slow",
 );
@@ -42,6 +44,7 @@ static OTHER: Pattern = pattern(
 /// Returns the threads in a dump, which may lie between other lines of a log. Leaves out those of
 /// the runtime, which have no frame of the program.
 pub fn in_dump(dump: &str) -> Vec<Thread> {
+    let dump = CRATE_HASH.replaced(dump, "::");
     let of_format = |(heading, stack): &(Pattern, &Stack)| {
         let headings = heading.regex().find_iter(dump.as_bytes());
         Vec::from_iter(headings.filter_map(|found| {
@@ -98,6 +101,13 @@ Thread 2 (Thread 0x7f5e (LWP 9) "store"):
 #2  0x000055d0 in commit (unused=0x0) at store.c:12
 #3  0x000055d0 in kv::apply::h0123456789abcdef ()
 #4  0x00007f5e in ?? () from /lib/x86_64-linux-gnu/libc.so.6
+
+Thread 3 (Thread 0x7f5f (LWP 10) "kv"):
+#0  std::sys::sync::mutex::futex::Mutex::lock_contended () at library/std/src/sys/sync/mutex/futex.rs:61
+#1  0x000055d0 in <std[487760b4f280168c]::sync::poison::mutex::Mutex<u8>>::lock ()
+#2  0x000055d0 in <kv[39f9d258337dbfc]::Log>::take ()
+#3  0x000055d0 in std[487760b4f280168c]::thread::lifecycle::spawn_unchecked::<kv[39f9d258337dbfc]::main::{closure#0}, ()>::{closure#1} ()
+#4  0x000055d0 in <<std[487760b4f280168c]::sys::thread::unix::Thread>::new::thread_start> ()
 "#;
 
     #[test]
@@ -113,6 +123,7 @@ Thread 2 (Thread 0x7f5e (LWP 9) "store"):
                 "Waiting: kv.Log.take (Log.java:7)",
                 "Other: <module> (server.py:30)",
                 "Blocked: commit (store.c:12), kv::apply",
+                "Blocked: <kv::Log>::take",
             ]
         );
     }
