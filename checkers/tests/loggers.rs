@@ -82,8 +82,10 @@ fn try_case(seed: u64) -> Result<&'static str, String> {
             .iter()
             .map(|file| writer.write(file, &neighbour, dice)),
     );
-    let mut settings = Settings::default();
-    settings.shared_clock = true;
+    let settings = Settings {
+        shared_clock: true,
+        ..Settings::default()
+    };
     let sources = (0..texts.len()).map(|number| Source::file(number.to_string(), settings.clone()));
     let mut checker = Checker::new(sources.collect());
     for (source, text) in texts.iter().enumerate() {

@@ -122,7 +122,7 @@ fn count() -> ExitCode {
         let child = command.args(["program", "count"]).env("COUNT_CHILD", "1");
         child.spawn().unwrap();
     }
-    for number in 0_u64.. {
+    for number in 0..u64::MAX {
         println!("{}{number}", if is_child { "child " } else { "" });
         thread::sleep(Duration::from_millis(1));
     }
@@ -197,7 +197,7 @@ fn fail(code: &str) -> ExitCode {
 /// Runs two busy-looping threads.
 fn spin() -> ExitCode {
     let spin = || {
-        for number in 0_u64.. {
+        for number in 0..u64::MAX {
             std::hint::black_box(number);
         }
     };

@@ -147,7 +147,7 @@ mod tests {
                 4 if at < bytes.len() => bytes[at] = [0, 0x7f, 0x80, 0xff][rng.below(4)],
                 5 => bytes.insert(at, b"{}[]()\"\\:,;#\n\t 09-e"[rng.below(19)]),
                 _ => {
-                    let long = [b'[', b'(', b'{', b'"', b'9', b'#'][rng.below(6)];
+                    let long = b"[({\"9#"[rng.below(6)];
                     let count = rng.below(3_000);
                     drop(bytes.splice(at..at, std::iter::repeat_n(long, count)));
                 }

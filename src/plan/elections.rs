@@ -28,7 +28,9 @@ impl Plan {
             return Some(scenarios.timing.election_ms);
         }
         let election_ms = self.defined_election_ms().max(self.followed_ms())?;
-        Some(election_ms.min(TIME_MS_MAX)).filter(|_| self.maelstrom.is_none())
+        self.maelstrom
+            .is_none()
+            .then_some(election_ms.min(TIME_MS_MAX))
     }
 
     fn defined_election_ms(&self) -> Option<u64> {

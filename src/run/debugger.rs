@@ -95,7 +95,10 @@ impl<'a> Session<'a> {
     /// Chooses the nodes to debug: by default that of the moment's thread, or else all. Returns
     /// their program, at the path that it has outside the sandbox.
     pub(crate) fn choose(&mut self, nodes: Option<Vec<String>>) -> Result<PathBuf> {
-        let own = Some(self.timeline.halt().thread.clone()).filter(|_| self.moment.has_thread());
+        let own = self
+            .moment
+            .has_thread()
+            .then_some(self.timeline.halt().thread.clone());
         let hosts = nodes
             .or_else(|| Some(vec![own.as_ref()?.host.clone()]))
             .unwrap_or_else(|| self.replayer.nodes());

@@ -101,7 +101,9 @@ fn word<'a>(fields: &'a Members, name: &str) -> &'a str {
 /// field says nothing either. Removes both, and returns true if the line was like that.
 pub(super) fn remove_padding(fields: &mut Members) -> bool {
     let event = word(fields, "event");
-    let kind = Some(word(fields, "kind")).filter(|_| ["send", "receive"].contains(&event));
+    let kind = ["send", "receive"]
+        .contains(&event)
+        .then_some(word(fields, "kind"));
     let rows = FIELDS
         .iter()
         .filter(|(name, _)| *name == event || Some(*name) == kind);

@@ -82,8 +82,10 @@ fn ballot(term: u64, vote: Option<usize>) -> String {
 impl Without<'_> {
     /// Returns the violations in their order. An omitted line stays as an empty one, to keep the numbers.
     pub(crate) fn check(self, files: &[Vec<Line>]) -> (Vec<Violation>, Summary) {
-        let mut settings = Settings::default();
-        settings.shared_clock = true;
+        let settings = Settings {
+            shared_clock: true,
+            ..Settings::default()
+        };
         let sources = (0..files.len()).map(|file| Source::file(file.to_string(), settings.clone()));
         let mut checker = Checker::new(sources.collect());
         for (file, lines) in files.iter().enumerate() {

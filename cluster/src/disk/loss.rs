@@ -34,8 +34,10 @@ impl Files {
             self.sync_names();
         }
         self.forget_allocations();
-        let mut loss = Losses::default();
-        loss.written_back = self.written_back;
+        let mut loss = Losses {
+            written_back: self.written_back,
+            ..Losses::default()
+        };
         let mut unsynced: Vec<_> = std::mem::take(&mut self.unsynced).into_iter().collect();
         unsynced.sort_by_key(|(ino, _)| *ino);
         self.held_bytes = 0;

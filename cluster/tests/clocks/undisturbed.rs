@@ -82,7 +82,7 @@ pub(crate) fn hold() -> ExitCode {
         };
         let commands = [plain_command(&program, &[]), plain_command(&program, &[])];
         let (started, nodes) = start(Mode::Sandbox, &commands);
-        for round in 0_u64.. {
+        for round in 0..u64::MAX {
             if round == 1 {
                 println!("ready");
             }

@@ -175,12 +175,12 @@ impl FoldedHasher {
 impl Hasher for FoldedHasher {
     #[inline]
     fn write(&mut self, bytes: &[u8]) {
-        let mut words = bytes.chunks_exact(8);
-        for word in &mut words {
-            self.fold(u64::from_le_bytes(word.try_into().unwrap_or_default()));
+        let (words, rest) = bytes.as_chunks();
+        for word in words {
+            self.fold(u64::from_le_bytes(*word));
         }
         let mut last = [0; 8];
-        last[..words.remainder().len()].copy_from_slice(words.remainder());
+        last[..rest.len()].copy_from_slice(rest);
         // Mix in the length, so that trailing zero bytes change the hash.
         self.fold(u64::from_le_bytes(last) ^ ((bytes.len() as u64) << 56));
     }

@@ -113,7 +113,7 @@ fn difference(history: &History, truths: &[Truth], tick_ms: u64) -> Option<Strin
         } else {
             &operation.output
         };
-        let expected = Some(&*truth.value).filter(|_| truth.is_put || is_ok);
+        let expected = (truth.is_put || is_ok).then_some(&*truth.value);
         if (&*operation.f == "put", value.as_text(), operation.outcome)
             != (truth.is_put, expected, truth.outcome)
         {

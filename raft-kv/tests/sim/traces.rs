@@ -45,8 +45,10 @@ impl Trace {
 
     /// Checks one file for each node. Without a clock, the checker has to find an order itself.
     fn check(&self, left_out: &[&[&str]], has_clock: bool) -> (Vec<Violation>, Summary) {
-        let mut settings = Settings::default();
-        settings.shared_clock = has_clock;
+        let settings = Settings {
+            shared_clock: has_clock,
+            ..Settings::default()
+        };
         let last = self.0.iter().map(|(node, ..)| *node).max().unwrap();
         let mut checker = Checker::new(
             (0..=last)

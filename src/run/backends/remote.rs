@@ -38,19 +38,18 @@ pub(crate) fn start(
     groups
         .iter()
         .try_for_each(|it| it.run_steps(Moment::Before))?;
-    let mut options = HostOptions::default();
-    options.teardown = groups::collect(&groups, System::teardown)?;
-    options.programs = groups.iter().flat_map(System::program_names).collect();
-    options.supervision = groups::supervision(&groups, setup.exits);
-    options.disk_faults = plan.disk_faults && plan.system.docker.is_none();
-    options.disk_model = plan.disk;
-    options.seed = plan.seed;
-    options.own_data_dir = plan.system.data_dir.is_some();
-    options.keep_data = plan.system.keep_data;
-    options.capture_bytes = plan
-        .network
-        .pcap
-        .then_some(plan.network.pcap_frame_bytes_max);
+    let network = &plan.network;
+    let options = HostOptions {
+        teardown: groups::collect(&groups, System::teardown)?,
+        programs: groups.iter().flat_map(System::program_names).collect(),
+        supervision: groups::supervision(&groups, setup.exits),
+        disk_faults: plan.disk_faults && plan.system.docker.is_none(),
+        disk_model: plan.disk,
+        seed: plan.seed,
+        own_data_dir: plan.system.data_dir.is_some(),
+        keep_data: plan.system.keep_data,
+        capture_bytes: network.pcap.then_some(network.pcap_frame_bytes_max),
+    };
     groups::start(&groups, |group| {
         for (at, node) in group.names().iter().enumerate() {
             for (to, from) in group.copies(at)? {

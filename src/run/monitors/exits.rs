@@ -39,10 +39,10 @@ pub(crate) struct Exits {
 const EARLY_MAX: usize = 1_000;
 
 fn policy(restart: Restart) -> RestartPolicy {
-    let mut policy = RestartPolicy::default();
-    policy.is_always = restart.when == RestartWhen::Always;
-    policy.delay_ms = restart.delay_ms;
-    policy
+    RestartPolicy {
+        is_always: restart.when == RestartWhen::Always,
+        delay_ms: restart.delay_ms,
+    }
 }
 
 /// Where exits are recorded and reported.

@@ -100,12 +100,10 @@ pub(crate) fn supervision(groups: &[System], exits: &Exits) -> Supervision {
 
 /// Returns how the sandbox serves the nodes' names, if it does.
 pub(crate) fn names(groups: &[System], folder: &RunFolder) -> Option<NameOptions> {
-    let mut names = NameOptions::default();
-    names.scratch = folder.path().to_owned();
     let field = groups
         .iter()
         .find_map(|it| it.definition.fields_with(".ip}").pop());
-    names.fixed = field.map(|field| Unavailable {
+    let mut fixed = field.map(|field| Unavailable {
         cause: format!("the definition relies on a node's address, in `{field}`"),
         remedy: "write {node.host} and {first.host}, and listen on that name or on 0.0.0.0".into(),
     });
@@ -113,12 +111,16 @@ pub(crate) fn names(groups: &[System], folder: &RunFolder) -> Option<NameOptions
         .iter()
         .any(|group| !group.definition.localhost.is_empty())
     {
-        names.fixed = Some(Unavailable {
+        fixed = Some(Unavailable {
             cause: "the nodes of [localhost] know each other by port".into(),
             remedy: "use [ports] and {node.host}".into(),
         });
     }
-    groups.iter().all(|it| it.has_names).then_some(names)
+    let scratch = folder.path().to_owned();
+    groups
+        .iter()
+        .all(|it| it.has_names)
+        .then_some(NameOptions { scratch, fixed })
 }
 
 /// Calls `launch` for each group once those before it are ready. Groups that do not wait for each

@@ -66,11 +66,11 @@ impl System {
                 .clone())
         };
         let uses = |placeholder| !self.definition.fields_with(placeholder).is_empty();
-        let mut surroundings = Surroundings::default();
-        surroundings.nodes = (0..self.nodes_count()).map(values).collect::<Result<_>>()?;
-        surroundings.counts_from_zero = uses("{node.index}") && !uses("{node.id}");
-        surroundings.methods = self.grpc_methods.clone();
-        Ok(surroundings)
+        Ok(Surroundings {
+            nodes: (0..self.nodes_count()).map(values).collect::<Result<_>>()?,
+            counts_from_zero: uses("{node.index}") && !uses("{node.id}"),
+            methods: self.grpc_methods.clone(),
+        })
     }
 
     /// Returns the plan's workload with this system's clients.

@@ -51,7 +51,7 @@ impl System {
             NodeProbe::new(ask, self, at)?;
         }
         let system = self.clone();
-        let readiness = Readiness::Answer(port, Arc::new(move |_| Ok(system.check_ready(at, 0)?)));
+        let readiness = Readiness::Answer(port, Arc::new(move |_| system.check_ready(at, 0)));
         Ok(NodeSpec {
             name: place.name.as_str().into(),
             commands,

@@ -385,7 +385,7 @@ fn parse_history(row: &str) -> History {
                 process: Process::Client(process),
                 kind,
                 f: f.into(),
-                key: Some(key.into()).filter(|_| key != "_"),
+                key: (key != "_").then_some(key.into()),
                 value,
                 node: Some(node.into()),
                 error: None,

@@ -56,7 +56,7 @@ impl Counts {
         let mut at = rank + 1;
         while at < self.0.len() {
             self.0[at] += 1;
-            at += at & at.wrapping_neg();
+            at += at.isolate_lowest_one();
         }
     }
 

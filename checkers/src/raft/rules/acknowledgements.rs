@@ -87,7 +87,11 @@ impl Step<'_> {
 
     /// A complete trace shows all that a leader has sent, and what the log was in that leader's term.
     fn unrequested_ack(&self, reply: &Message) -> Option<Suspicion> {
-        let process = Some(&self.node.process).filter(|_| self.node.traced.has(Complete))?;
+        let process = self
+            .node
+            .traced
+            .has(Complete)
+            .then_some(&self.node.process)?;
         let heard = process.leaders.get(&reply.term);
         let matched = heard.map_or(Some(0), |heard| heard.matched_at_end)?;
         (reply.matched > matched).then(|| {

@@ -75,7 +75,7 @@ impl Step<'_> {
         if !was_followed {
             self.node.acknowledged = Mark::default();
         }
-        let promises = Some(std::mem::take(&mut self.node.disk.promises)).filter(|_| was_followed);
+        let promises = was_followed.then_some(std::mem::take(&mut self.node.disk.promises));
         let (term, commit) = (
             Mark::new(state.term, self.event),
             commit.max(state.snapshot),

@@ -258,7 +258,7 @@ impl Clock {
         let time = number.time()?;
         self.has_fractions |= time % UNIT != 0;
         let Some(line) = line else {
-            return Some(time).filter(|_| number.mark != Some(','));
+            return (number.mark != Some(',')).then_some(time);
         };
         let (marks, digits) = (&mut self.marks, number.whole.len());
         let significant = number.whole.trim_end_matches('0').len();

@@ -240,8 +240,7 @@ impl<'m> Layouts<'m> {
         } else {
             "msg"
         };
-        let message =
-            Some(message).filter(|_| entry.message.is_some() && !habits.has_typed_messages);
+        let message = (entry.message.is_some() && !habits.has_typed_messages).then_some(message);
         let mut labels = Vec::from_iter(labels.chain(message.map(|name| (name, Source::Message))));
         labels.retain(|(name, _)| match *name {
             _ if is_named(name) => true,
