@@ -108,7 +108,7 @@ impl Events {
     ///
     /// # Panics
     ///
-    /// Panics if there are already [`EVENTS_MAX`] events, which take more than 150 GB.
+    /// Panics if there are already `EVENTS_MAX` events, which take more than 150 GB.
     pub fn push(&mut self, event: Event) {
         self.push_at(event, Position::default());
     }

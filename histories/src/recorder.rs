@@ -123,7 +123,7 @@ impl From<RecordError> for basics::Error {
 /// A line is written about a millisecond after its event, without syncing to disk. If the process
 /// is killed, queued events are lost and the last line may be torn. A binary history also loses
 /// its pending chunk, which is written once it has [`RECORDED_CHUNK_EVENTS_MAX`] events or is
-/// [`CHUNK_LINGER_MS_MAX`] old. The file always holds a prefix of the history.
+/// `CHUNK_LINGER_MS_MAX` old. The file always holds a prefix of the history.
 pub struct Recorder {
     stamp: Mutex<Stamp>,
     failure: Arc<OnceLock<RecordError>>,

@@ -3,9 +3,9 @@
 //!
 //! - [`raft`] is consensus as a pure state machine, and [`kv`] is the replicated state. [`replica`]
 //!   combines them and tracks pending client calls. None of these reads a clock or does I/O.
-//! - [`storage`] handles the disk, [`transport`] the network and [`server`] the process.
+//! - [`storage`] handles the disk, `transport` the network and `server` the process.
 //! - `invariants` states what must hold in a node, as assertions that `sdk` writes.
-//! - [`bugs`] lists the switchable bugs, and [`cli`] is the command line.
+//! - `bugs` lists the switchable bugs, and [`cli`] is the command line.
 
 // A part of Whitewater, not of its documented interface.
 

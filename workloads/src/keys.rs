@@ -21,7 +21,7 @@ pub struct KeyRing {
 
 impl KeyRing {
     /// Creates a ring whose keys are retired after `ops_per_key` operations (at least one).
-    /// `slots` is clamped to between 1 and [`SLOTS_MAX`].
+    /// `slots` is clamped to between 1 and `SLOTS_MAX`.
     pub fn new(slots: u64, ops_per_key: u64) -> Self {
         let slots = slots.clamp(1, SLOTS_MAX);
         let begun = (0..slots).map(|_| AtomicU64::new(0)).collect();

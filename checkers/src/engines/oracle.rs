@@ -15,7 +15,7 @@ pub(crate) const OPERATIONS_MAX: usize = 64;
 /// Returns whether some sequential order of the operations is legal for the model and preserves the
 /// order of non-overlapping operations.
 ///
-/// Returns `None` if there are more than [`OPERATIONS_MAX`] operations, or if the search needs more
+/// Returns `None` if there are more than `OPERATIONS_MAX` operations, or if the search needs more
 /// than `nodes_max` configurations.
 pub fn is_linearizable<M: Model>(
     model: &M,

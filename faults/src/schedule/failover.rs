@@ -9,7 +9,7 @@ impl Schedule {
     /// the draw has. The fault lasts two and a half times the mean, but at most two thirds of the run.
     ///
     /// # Errors
-    /// As for [`draw`](Schedule::draw).
+    /// As for `draw`.
     pub fn draw_with_failover(draw: &Draw<'_>, ways: &[Kind]) -> Result<Schedule, DrawError> {
         let target = Role::Leader;
         let action = match ways.iter().find(|kind| draw.kinds.contains_key(kind)) {

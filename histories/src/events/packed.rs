@@ -6,7 +6,7 @@ use crate::value::Value;
 /// stored inline. Any other value is an index into its history's value table.
 ///
 /// Within one history, two packed values are equal if and only if the values are. Their order is
-/// total but arbitrary. Inline values ([`Packed::is_inline`]) are the same in every history.
+/// total but arbitrary. Inline values (`Packed::is_inline`) are the same in every history.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Packed(u64);
 

@@ -24,7 +24,7 @@ pub struct ReadError {
 pub enum ReadErrorKind {
     /// An I/O error occurred.
     Unreadable(io::Error),
-    /// It is longer than [`crate::formats::HISTORY_BYTES_MAX`].
+    /// It is longer than `formats::HISTORY_BYTES_MAX`.
     TooLong,
     /// The file is empty.
     Empty,

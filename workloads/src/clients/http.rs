@@ -1,4 +1,4 @@
-//! The HTTP transport that clients and probes share: [`Line`] and [`Stream`].
+//! The HTTP transport that clients and probes share: [`Line`] and `Stream`.
 
 mod line;
 mod stream;

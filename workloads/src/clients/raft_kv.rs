@@ -20,7 +20,7 @@
 //!
 //! An operation goes to one node and follows redirects to the leader. After a timeout or a broken
 //! connection, the request goes to the next node with the same number, within the limits of
-//! [`RaftKvOptions::attempts`] and the operation's timeout. It is still one operation, and its path
+//! `RaftKvOptions::attempts` and the operation's timeout. It is still one operation, and its path
 //! lists every node tried. Nothing else is retried.
 
 mod answer;

@@ -132,7 +132,7 @@ impl Response {
         rule
     }
 
-    /// Like [`Response::rule_for`], for nodes that also have these names without digits.
+    /// Like `Response::rule_for`, for nodes that also have these names without digits.
     pub fn rule_among(&self, meant: Meant<'_>, names: &[String]) -> Answer {
         let names = Vec::from_iter(names.iter().map(|name| regex::escape(name))).join("|");
         let any_name = pattern(&format!(r"\b({names})\b")).filter(|any_name| {
