@@ -13,7 +13,9 @@ fn initial(text: &str) -> Value {
     {
         let words: Vec<Value> = entries.split(',').map(initial).collect();
         let pairs = words
-            .chunks_exact(2)
+            .as_chunks::<2>()
+            .0
+            .iter()
             .map(|pair| (pair[0].clone(), pair[1].clone()));
         return Value::Map(pairs.collect());
     }
