@@ -176,6 +176,8 @@ impl Engine {
         // With a colon, it is one of the programs.
         let libraries = words.filter(|word| word.starts_with('/') && !word.ends_with(':'));
         let mut files: Vec<&str> = libraries.chain(programs.iter().copied()).collect();
+        // The loader needs it for libraries outside its default folders.
+        files.push("/etc/ld.so.cache");
         files.sort_unstable();
         files.dedup();
         let files: Vec<&Path> = files.into_iter().map(Path::new).collect();
