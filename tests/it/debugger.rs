@@ -188,14 +188,15 @@ fn an_ordinary_failure_leads_to_the_function_that_breaks_a_rule() {
     let run = only_run(&store);
     assert_eq!(found["run"]["folder"], text(&run));
 
+    // Without debugging information, gdb shows `<raft_kv[HASH]::raft::Raft>::propose`.
     let commands =
-        "bt; rbreak ^raft_kv::.*::propose; reverse-continue; monitor when; stepi; delete";
+        "bt; rbreak ::raft::Raft>::propose$; reverse-continue; monitor when; stepi; delete";
     let shown = [
         "breaks the rule",
         "\"event\":\"serve\"",
-        "raft_kv::",
+        "::server::Driver",
         "Continuing",
-        " in raft_kv::raft::Raft::propose",
+        "::raft::Raft>::propose ()",
     ];
     assert_shows_in_order(debug(&run, here.path(), &["--gdb"], commands), &shown);
 

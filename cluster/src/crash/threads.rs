@@ -41,10 +41,15 @@ static OTHER: Pattern = pattern(
     r#"\A.*\[(?:IO wait|sleep|runn|syscall)|State: RUNNABLE|\(sleeping\)|\A.*\n.*/(?:selectors|socket|ssl)\.py"|\A.*\n#0 .*(?:poll|select|sleep|accept|recv|read)"#,
 );
 
+/// Turns gdb's `raft_kv[4b2290f3762b1ee]::run` into `raft_kv::run`.
+pub fn without_crate_hashes(stack: &str) -> String {
+    CRATE_HASH.replaced(stack, "::")
+}
+
 /// Returns the threads in a dump, which may lie between other lines of a log. Leaves out those of
 /// the runtime, which have no frame of the program.
 pub fn in_dump(dump: &str) -> Vec<Thread> {
-    let dump = CRATE_HASH.replaced(dump, "::");
+    let dump = without_crate_hashes(dump);
     let of_format = |(heading, stack): &(Pattern, &Stack)| {
         let headings = heading.regex().find_iter(dump.as_bytes());
         Vec::from_iter(headings.filter_map(|found| {

@@ -10,6 +10,7 @@ use std::process::{Command, ExitStatus, Stdio};
 use std::time::Duration;
 
 use basics::{Context, Error, Result};
+use cluster::crash::threads::without_crate_hashes;
 use exact::debugger::Farewell;
 use tempfile::TempDir;
 
@@ -142,7 +143,7 @@ pub(crate) fn stack(mut session: Session<'_>) -> Result<Stack> {
         .rewind()
         .and_then(|()| output.read_to_end(&mut printed))
         .or_failed(PROBLEM)?;
-    let printed = String::from_utf8_lossy(&printed);
+    let printed = without_crate_hashes(&String::from_utf8_lossy(&printed));
     let frames = printed.lines().filter(|line| line.starts_with('#'));
     Ok(Stack {
         moment: session.describe(),
