@@ -277,6 +277,10 @@ fn each_runtime_words_an_error_in_its_own_way() {
         ("database or disk is full", &[NoSpace]),
         ("java.lang.OutOfMemoryError: Java heap space", &[NoMemory]),
         ("Error: EMFILE: too many open files", &[NoDescriptors]),
+        (
+            "libc.so.6: cannot open shared object file: Error 24",
+            &[NoDescriptors],
+        ),
         ("lookup n2: server misbehaving", &[NoName, Unreachable]),
         ("dial tcp: connection refused", &[Unreachable]),
         ("walpb: crc mismatch", &[Damage]),

@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 
 use faults::evidence::{DiskHits, FailpointHit, Parameters, became_ready, empties_nodes};
 use faults::kinds::{Family, FaultError, Kind};
-use histories::{Event, FaultSpan, Point};
+use faults::target::FileOperation;
+use histories::{Event, FaultSpan, Point, from_value};
 
 use crate::notes::roles::RoleChange;
 use crate::notes::watch::Checkpoint;
@@ -50,8 +51,12 @@ impl Cause {
             // The kernel does not count the calls that a limit refuses.
             None => kind.family() == Family::Resource || fault.effective != Some(false),
         };
+        // A file that cannot be read looks damaged. One that is damaged would also stop the node's next start.
+        let fails_reads = kind == Kind::IoError
+            && fault.parameters.get("operation").and_then(from_value) == Some(FileOperation::Read);
+        let is_named = named.contains(&error) || fails_reads && named.contains(&FaultError::Damage);
         // A node can see a full disk without a failed call.
-        if named.contains(&error) && (may_have_failed_a_call || error == FaultError::NoSpace) {
+        if is_named && (may_have_failed_a_call || error == FaultError::NoSpace) {
             return Some(Cause::Named);
         }
         may_have_failed_a_call.then_some(Cause::Possible)

@@ -39,6 +39,9 @@ fn step(word: &str) -> String {
         ("later", _) => "wait 5000".into(),
         ("missed", kind) => heal(kind, ":hits 0"),
         ("healed", kind) => heal(kind, ""),
+        ("failed-read", _) => {
+            "io-error {:id 1 :phase :begin :targets [:n1] :parameters {:operation :read}}".into()
+        }
         ("fired", _) => heal("failpoint", ":point :p :fired true :crashed true"),
         (kind, node) => format!("{kind} {{:id 1 :phase :begin :targets [:{node}]}}"),
     }
@@ -56,6 +59,7 @@ fn a_crash_is_a_violation_unless_it_is_declared_or_names_the_error_of_a_fault() 
         ("io-error:n1 exit:stop+EIO", &[Fault], Valid),
         ("io-error:n1 exit:stop+SIGBUS", &[Fault], Valid),
         ("io-error:n1 gave-up:io", &[Fault], Valid),
+        ("failed-read exit:stop+corrupt", &[Fault], Valid),
         ("io-error:n1 died:stop+EIO", &[Fault], Valid),
         ("memory-limit:n1 exit:exhaustion+ENOMEM", &[Fault], Valid),
         ("memory-limit:n1 killed", &[Fault], Valid),
@@ -67,6 +71,8 @@ fn a_crash_is_a_violation_unless_it_is_declared_or_names_the_error_of_a_fault() 
         ("io-error:n1 exit:stop", &[Unexplained], Unknown),
         ("io-error:n1 exit:stop+EMFILE", &[Unexplained], Unknown),
         ("io-error:n1 exit", &[Unexplained], Unknown),
+        ("io-error:n1 exit:stop+corrupt", &[Unexplained], Unknown),
+        ("failed-read exit:stop", &[Unexplained], Unknown),
         ("io-error:n1 killed", &[Unexplained], Unknown),
         ("io-error:n1 died:stop", &[Unexplained], Unknown),
         ("fd-limit:n1 healed:fd-limit later outlived:stop", &[Unexplained], Unknown),
