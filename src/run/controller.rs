@@ -33,6 +33,8 @@ use crate::store::RunFolder;
 pub(crate) fn run_stage(args: &[OsString]) -> Option<ExitCode> {
     cluster::hidden::run(args.iter().cloned()).or_else(|| match args {
         [_, first, folder] if first == sandbox::SUBCOMMAND => {
+            // Each mount of a disk has two buffers of 16 MiB, and a node's start mounts one.
+            hugepages::map_large_blocks();
             Some(sandbox::serve(Path::new(folder)))
         }
         [_, first, debugger @ ..] if first == supervisor::SUBCOMMAND => {

@@ -56,6 +56,18 @@ pub fn fit_address_space(bytes: u64) {
 #[cfg(not(all(target_os = "linux", target_env = "gnu")))]
 pub(crate) fn fit_address_space(_bytes: u64) {}
 
+/// Keeps mapping each large block by itself, so that the pages of a zeroed one cost nothing until they are used.
+///
+/// Once such a block is freed, glibc would take the next ones from its heap, and fill them with zeros.
+#[cfg(target_os = "linux")]
+pub fn map_large_blocks() {
+    #[cfg(target_env = "gnu")]
+    for limit in [libc::M_MMAP_THRESHOLD, libc::M_TRIM_THRESHOLD] {
+        // SAFETY: this only sets a parameter of the allocator, under its lock.
+        unsafe { libc::mallopt(limit, LARGE_BYTES as libc::c_int) };
+    }
+}
+
 /// Returns `block`, or exits if it is null and `last_words` was called.
 #[inline]
 fn exit_if_null(block: *mut u8) -> *mut u8 {
