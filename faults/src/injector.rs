@@ -331,10 +331,15 @@ impl Injector {
         self.holds
             .replacements
             .keys()
-            .chain(&self.holds.not_readmitted)
+            .chain(self.holds.not_readmitted.keys())
     }
 
-    /// Returns whether this open fault is a failpoint or a rule on disks that has fired on any of its
+    /// Returns why the cluster has not taken a node back, when it was last asked.
+    pub fn refusal_of(&self, node: &str) -> Option<&str> {
+        self.holds.not_readmitted.get(node).map(String::as_str)
+    }
+
+    /// Returns whether this open fault is a failpoint, a breakpoint or a rule on disks that has fired on any of its
     /// targets. A disk that cannot be asked counts as quiet; healing reports its error.
     pub fn has_fired(&self, id: u64, target: &dyn Target) -> bool {
         let mut active = self.active.iter().filter(|active| active.id == id);

@@ -43,6 +43,9 @@ fn yes() -> bool {
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Unjoined {
     pub nodes: Vec<String>,
+    /// What the cluster last answered about the first of them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refusal: Option<String>,
     /// The kinds of faults whose nodes have rejoined in earlier runs of the campaign.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub rejoined: BTreeSet<Kind>,

@@ -12,7 +12,7 @@ use super::common::{
     Undo,
 };
 use crate::aim::{Aim, Prepared, Role};
-use crate::evidence::entries;
+use crate::evidence::{confirmation, entries};
 use crate::target::{Name, Part, TargetError};
 
 pub(super) const ABOUT: About = About {
@@ -174,9 +174,14 @@ pub(crate) fn readmit(node: &Name, site: &mut Site<'_>) -> Result<Value, TargetE
     if (reported.as_ref()).is_some_and(|list| list.confirms(node, Part::Voter)) {
         site.holds.maybe_without_vote.remove(node);
     }
-    match reported.is_some_and(|list| list.shows(node, Part::Voter)) {
-        true => site.holds.not_readmitted.remove(node),
-        false => site.holds.not_readmitted.insert(node.clone()),
+    // A node that was removed may never hear of it, so its own list shows nothing.
+    let is_listed =
+        |list: Reported| list.shows(node, Part::Voter) && list.leader.as_deref() != Some(node);
+    match confirmation(&report, node, Part::Voter) {
+        Err(why) if !reported.is_some_and(is_listed) => {
+            site.holds.not_readmitted.insert(node.clone(), why.into())
+        }
+        _ => site.holds.not_readmitted.remove(node),
     };
     Ok(report)
 }
@@ -221,6 +226,18 @@ mod tests {
         assert_eq!(fake.part_of("n2"), Part::Learner);
         learner.heal(&mut Site::new(2, &prepared, &fake, &mut holds));
         assert_eq!(fake.part_of("n2"), Part::Voter);
+    }
+
+    #[test]
+    fn only_another_node_can_list_one_whose_return_is_not_confirmed() {
+        let (fake, mut holds, nowhere) = (Fake::new(3), Holds::default(), Prepared::default());
+        fake.kill("n2").unwrap();
+        fake.kill("n3").unwrap();
+        for node in fake.nodes() {
+            readmit(&node, &mut Site::new(1, &nowhere, &fake, &mut holds)).unwrap();
+        }
+        // The fake's lists come from n1.
+        assert_eq!(Vec::from_iter(holds.not_readmitted.into_keys()), [Name::from("n1")]);
     }
 
     #[test]

@@ -51,8 +51,8 @@ fn joins(record: &Record<'_>) -> Check {
     };
     let last_change = last_change(&record.faults, &node);
     let why = String::from_iter(
-        last_change
-            .and_then(|fault| refusal(fault, &node))
+        (note.refusal.clone())
+            .or_else(|| refusal(last_change?, &node))
             .map(|why| format!(": {why}")),
     );
     let found = format!(

@@ -31,8 +31,8 @@ pub(crate) struct Holds {
     pub readmitting: Option<u64>,
     /// Nodes whose readmission the cluster has not confirmed.
     pub maybe_without_vote: BTreeSet<Name>,
-    /// Those of them that the cluster does not list as voters either.
-    pub not_readmitted: BTreeSet<Name>,
+    /// Those of them that the cluster does not list as voters either, each with its latest refusal.
+    pub not_readmitted: BTreeMap<Name, String>,
     /// The nodes that are on their way out of the cluster and back into it, without their data.
     pub replacements: BTreeMap<Name, Replacement>,
     /// The commands that still run, by fault ID and node.

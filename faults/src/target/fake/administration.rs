@@ -57,6 +57,7 @@ impl Membership for Fake {
         let alive = with(&[Part::Voter]).filter(|it| state.nodes[*it].0 != NodeState::Dead);
         let agreed = 2 * alive.count() > with(&[Part::Voter]).count();
         Ok(Value::Map(vec![
+            ("leader".into(), "n1".into()),
             ("agreed".into(), Value::Bool(agreed)),
             ("members".into(), names(&[Part::Voter, Part::Learner])),
             ("learners".into(), names(&[Part::Learner])),

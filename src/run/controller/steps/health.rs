@@ -84,6 +84,7 @@ impl Health<'_> {
         let nodes = Vec::from_iter(injector.outsiders().map(Name::to_string));
         self.suspect(!nodes.is_empty() && !is_over());
         Ok((!nodes.is_empty() && !is_over()).then(|| Unjoined {
+            refusal: injector.refusal_of(&nodes[0]).map(str::to_owned),
             nodes,
             rejoined: self.run.plan.faults.rejoined.clone(),
             stall,

@@ -230,7 +230,11 @@ impl Interface for Requests {
 
     async fn give_up(&self, change: &Change, failed: Failed) -> Result<Evidence> {
         let why = (failed.why).unwrap_or_else(|| Error::failed("there was no time to ask"));
-        for asked in (change.first..self.system.nodes_count()).chain(0..change.first) {
+        let mut order =
+            Vec::from_iter((change.first..self.system.nodes_count()).chain(0..change.first));
+        // A node that was removed may never hear of it.
+        order.sort_by_key(|asked| *asked == change.node && change.part == Part::Voter);
+        for asked in order {
             if let Ok(list) = self.list(asked).await {
                 return self.evidence(asked, &list, Some(why));
             }
