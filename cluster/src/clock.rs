@@ -26,8 +26,6 @@ mod payload;
 #[cfg(target_arch = "x86_64")]
 mod process;
 #[cfg(target_arch = "x86_64")]
-mod ptrace;
-#[cfg(target_arch = "x86_64")]
 mod rseq;
 #[cfg(target_arch = "x86_64")]
 mod session;

@@ -135,6 +135,7 @@ pub struct Cluster {
     clock_watcher: ClockWatcher,
     /// The cached result of the trial for clock faults.
     clocks_tried: OnceLock<Result<(), Unavailable>>,
+    threads_tried: OnceLock<Result<(), Unavailable>>,
     /// The cached result of the trial for time namespaces.
     boots_tried: OnceLock<Result<(), Unavailable>>,
     /// The system's own interfaces.
@@ -239,6 +240,7 @@ impl Cluster {
             confinement,
             clock_watcher: ClockWatcher::default(),
             clocks_tried: OnceLock::new(),
+            threads_tried: OnceLock::new(),
             boots_tried: OnceLock::new(),
             disks,
             interfaces: Interfaces::default(),

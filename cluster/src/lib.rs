@@ -70,6 +70,9 @@ mod limits;
 mod mode;
 #[cfg(target_os = "linux")]
 mod process;
+#[cfg(target_arch = "x86_64")]
+mod ptrace;
+mod threads;
 
 #[cfg(target_os = "linux")]
 pub use {

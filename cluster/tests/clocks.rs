@@ -7,7 +7,7 @@ mod undisturbed;
 
 pub(crate) use distortions::*;
 pub(crate) use processes::*;
-pub(crate) use programs::{program, trace};
+pub(crate) use programs::{compile, plain_command, program, trace};
 pub(crate) use undisturbed::*;
 
 use std::fs;
@@ -96,7 +96,7 @@ fn start(mode: Mode, commands: &[NodeCommand]) -> (Started, Vec<String>) {
     )
 }
 
-fn start_one(mode: Mode, command: NodeCommand) -> Started {
+pub(crate) fn start_one(mode: Mode, command: NodeCommand) -> Started {
     start(mode, &[command]).0
 }
 

@@ -22,6 +22,7 @@ use crate::support::{
     LIMIT, OWN, PORT, ProcessStat, Started, Test, args, eventually, gone, interfaces, length,
     states, succeed,
 };
+use crate::threads::*;
 
 macro_rules! tests {
     ($($name:ident),* $(,)?) => {
@@ -54,6 +55,10 @@ tests![
     each_distortion_has_its_documented_effect,
     clocks_are_read_while_they_change,
     calls_and_signals_are_not_disturbed,
+    one_thread_is_held_at_a_line_or_a_function_and_no_child_is,
+    a_hold_meets_pauses_clocks_and_kills,
+    sampled_breakpoints_do_no_harm,
+    a_stripped_program_or_an_unknown_line_cannot_be_held,
     children_have_the_clocks_of_their_parents,
     processes_that_share_memory_are_changed_together,
     a_node_that_starts_again_has_its_clocks,

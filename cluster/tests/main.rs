@@ -18,6 +18,7 @@ mod programs;
 mod relay;
 mod shell;
 mod support;
+mod threads;
 mod trace;
 mod versions;
 

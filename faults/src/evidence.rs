@@ -247,3 +247,25 @@ pub enum FileChange {
     /// A change to a folder.
     Name(NameChange),
 }
+
+/// A thread that was held back: at a line, or in a deterministic run before a system call.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HeldThread {
+    /// Its name.
+    pub thread: String,
+    /// The line or the function.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub line: Option<String>,
+    /// The system call.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub call: Option<String>,
+    /// For how long.
+    pub held_ms: u64,
+}
+
+impl HeldThread {
+    /// Reads one node's part of the evidence of a healing. Returns `None` for other faults.
+    pub fn on(node: &str, evidence: &Value) -> Option<Self> {
+        from_value(evidence.get(node)?)
+    }
+}

@@ -344,9 +344,10 @@ impl Injector {
     pub fn has_fired(&self, id: u64, target: &dyn Target) -> bool {
         let mut active = self.active.iter().filter(|active| active.id == id);
         active.any(|active| {
-            let has_fired = |node: &Name| match active.action.kind().needs_failpoints() {
-                true => (target.failpoints()).is_ok_and(|it| it.has_fired(node, id)),
-                false => (target.disks()).is_ok_and(|it| it.has_fired(node, id).unwrap_or(false)),
+            let has_fired = |node: &Name| match active.action.kind() {
+                Kind::Failpoint => (target.failpoints()).is_ok_and(|it| it.has_fired(node, id)),
+                Kind::PauseThread => (target.threads()).is_ok_and(|it| it.has_caught(node, id)),
+                _ => (target.disks()).is_ok_and(|it| it.has_fired(node, id).unwrap_or(false)),
             };
             active.prepared.targets.iter().any(has_fired)
         })

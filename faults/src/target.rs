@@ -351,21 +351,36 @@ pub fn no_names() -> Unavailable {
     }
 }
 
-/// Decides which threads of the nodes run.
-pub trait Threads {
-    /// Holds back the thread that makes the node's nth system call from now, before that call.
-    fn hold(&self, node: &str, fault: u64, nth: u64) -> Result<(), TargetError>;
+/// Where a thread is to be held.
+#[derive(Debug, Clone, Default)]
+pub struct Snare {
+    /// In a deterministic run, how many system calls of the node pass before the one that is held.
+    pub skip: u64,
+    /// In any other run, the line or function. If it is unset, any of a sample of them will do.
+    pub line: Option<String>,
+    /// The seed of that sample.
+    pub pick: u64,
+    /// A line that runs within this time is passed over.
+    pub after_ms: u64,
+}
 
-    /// Lets it run on. Returns `{"thread" "raft", "call" "fsync", "held_ms" 900}`, or nil if the node
-    /// made too few calls.
+/// Holds single threads of the nodes back.
+pub trait Threads {
+    /// Holds the next thread that meets the snare.
+    fn hold(&self, node: &str, fault: u64, snare: &Snare) -> Result<(), TargetError>;
+
+    /// Returns whether one has.
+    fn has_caught(&self, node: &str, fault: u64) -> bool;
+
+    /// Lets it run on. Returns a [`HeldThread`](crate::evidence::HeldThread), or nil if there was none.
     fn release(&self, node: &str, fault: u64) -> Result<Value, TargetError>;
 }
 
-/// Returns the error for nodes whose threads the kernel schedules.
-pub fn no_threads() -> Unavailable {
+fn no_threads() -> Unavailable {
     Unavailable {
-        cause: "the kernel decides which threads run".into(),
-        remedy: "run with --deterministic".into(),
+        cause: "Whitewater holds threads only in processes that it has started on this machine"
+            .into(),
+        remedy: "run without --hosts and --docker".into(),
     }
 }
 

@@ -50,16 +50,15 @@ pub(super) fn narrow(plan: &mut Plan) {
     let takes_kills = plan.why_excluded(Kind::Kill).is_none();
     let has_commands = !plan.drawn_commands().is_empty();
     let is_deterministic = plan.deterministic.is_some();
+    let can_hold =
+        is_deterministic || plan.system.is_here() && plan.why_excluded(Kind::Pause).is_none();
     plan.faults.kinds.retain(|kind, _| {
         (definition.readmits() || can_replace || *kind != Kind::MemberChange)
             && (takes_kills || *kind != Kind::CrashPoint)
             && (takes_kills && definition.failpoints.is_some() || !kind.needs_failpoints())
             && (can_replace || !kind.empties_nodes())
             && (has_commands || !kind.needs_commands())
-            && if is_deterministic {
-                kind.family() != Family::Resource
-            } else {
-                !kind.needs_threads()
-            }
+            && (can_hold || !kind.needs_threads())
+            && !(is_deterministic && kind.family() == Family::Resource)
     });
 }

@@ -65,6 +65,8 @@ pub(crate) struct System {
     programs: Vec<inventory::Used>,
     /// Whether the nodes resolve each other by name.
     has_names: bool,
+    /// Whether a fault holds single threads of the nodes.
+    holds_threads: bool,
     /// What the steps of the run have captured. `None` while its programs are listed.
     captured: Option<Captured>,
     lives: steps::Lives,
@@ -122,6 +124,7 @@ impl System {
             raft_groups: None,
             groups: BTreeMap::new(),
             has_names,
+            holds_threads: false,
             captured: None,
             lives: steps::Lives::default(),
             replacements: places.iter().map(|_| AtomicUsize::default()).collect(),
@@ -181,6 +184,7 @@ impl System {
             raft_groups: None,
             groups: BTreeMap::new(),
             has_names: plan.docker.is_some(),
+            holds_threads: false,
             captured: None,
             lives: steps::Lives::default(),
             replacements: places.iter().map(|_| AtomicUsize::default()).collect(),

@@ -17,8 +17,8 @@ use nix::unistd::Pid;
 use super::error::ClockError;
 use super::error::LIMIT;
 use super::payload;
-use super::ptrace::{self, Registers, State};
 use super::session::Session;
+use crate::ptrace::{self, Registers, State};
 
 /// A generous limit on the system calls that one injected function call makes.
 const CALLS_MAX: u32 = 64;
@@ -183,7 +183,7 @@ impl<'a> Injection<'a> {
                 }
                 // SIGSTOP cannot be blocked. It stops the process, but injected calls still run.
                 State::AtSignal(signal) => signal,
-                State::Stopped | State::AtSystemCall => 0,
+                State::Stopped | State::AtSystemCall | State::AtEvent(_) => 0,
             };
             resume(self.thread, signal)
                 .map_err(|error| ClockError::call(pid, "let a thread work", error))?;

@@ -14,9 +14,9 @@ use nix::unistd::Pid;
 
 use super::error::ClockError;
 use super::error::LIMIT;
-use super::ptrace::{self, State};
 use super::rseq;
 use crate::process::scope;
+use crate::ptrace::{self, State};
 
 /// How long to wait for a stop before checking whether the thread is blocked in the kernel.
 const BLOCKED_CHECK_DELAY: Duration = Duration::from_millis(1);
@@ -174,7 +174,7 @@ impl Session {
             State::Stopped => self.set_hold(at, Some(Hold::Stopped)),
             State::Ended => self.set_hold(at, None),
             State::AtSignal(signal) => drop(self.resume(thread.id, signal)?),
-            State::AtSystemCall => drop(self.resume(thread.id, 0)?),
+            State::AtSystemCall | State::AtEvent(_) => drop(self.resume(thread.id, 0)?),
             State::Running => {}
         }
         Ok(())
@@ -326,10 +326,10 @@ impl Session {
 
     /// Seizes a thread and asks it to stop. Returns `false` if it has exited.
     fn seize(&self, process: Pid, thread: Pid) -> Result<bool, ClockError> {
-        let mut seized = ptrace::seize(thread);
+        let mut seized = ptrace::seize(thread, 0);
         if seized == Err(Errno::EPERM) && !has_ended(process, thread) {
             refuse_traced(process, thread)?;
-            seized = ptrace::seize(thread);
+            seized = ptrace::seize(thread, 0);
         }
         match seized {
             Ok(()) => self.interrupt(thread),
@@ -369,7 +369,7 @@ impl Session {
                 State::Stopped => return Ok(Some(Hold::Stopped)),
                 State::Ended => return Ok(None),
                 State::AtSignal(signal) => drop(self.resume(thread.id, signal)?),
-                State::AtSystemCall => drop(self.resume(thread.id, 0)?),
+                State::AtSystemCall | State::AtEvent(_) => drop(self.resume(thread.id, 0)?),
                 State::Running => {
                     if began.elapsed() > BLOCKED_CHECK_DELAY
                         && let Some(hold) = in_kernel(thread)

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use exact::{Held, Request, Shift};
+use faults::target::Snare;
 use faults::target::Threads;
 use faults::{Boots, Clock, Clocks, Distortion, TargetError, Unavailable};
 use histories::{Value, to_value};
@@ -55,8 +56,18 @@ impl Boots for Simulated {
 }
 
 impl Threads for Simulated {
-    fn hold(&self, node: &str, fault: u64, nth: u64) -> Result<(), TargetError> {
-        Ok(Request::Hold(node.into(), fault, nth).ask()?)
+    fn hold(&self, node: &str, fault: u64, snare: &Snare) -> Result<(), TargetError> {
+        if snare.line.is_some() {
+            return Err(TargetError(
+                "a deterministic run holds threads at system calls, and takes no `line`".into(),
+            ));
+        }
+        Ok(Request::Hold(node.into(), fault, snare.skip.saturating_add(1)).ask()?)
+    }
+
+    /// A node makes the few calls at once.
+    fn has_caught(&self, _: &str, _: u64) -> bool {
+        true
     }
 
     fn release(&self, node: &str, fault: u64) -> Result<Value, TargetError> {

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use faults::target::{
-    Failpoints, Names, ProgramAction, Replacements, Threads, no_names, no_replacements, no_threads,
+    Failpoints, Names, ProgramAction, Replacements, Snare, Threads, no_names, no_replacements,
 };
 use faults::{
     Clock, Commands, Distortion, LimitShown, Membership, Name, Resource, Target, TargetError,
@@ -14,7 +14,9 @@ use histories::Value;
 use super::Cluster;
 use crate::doctor;
 use crate::mode::Mode;
+use crate::node::running::Node;
 use crate::process::scope::{evidence, gone};
+use crate::threads;
 
 /// A node that had less time to stop was not meant to succeed.
 const GRACE_MIN: Duration = Duration::from_secs(1);
@@ -135,7 +137,19 @@ impl Target for Cluster {
     }
 
     fn threads(&self) -> Result<&dyn Threads, Unavailable> {
-        Ok(self.simulated.as_ref().ok_or_else(no_threads)?)
+        if let Some(simulated) = &self.simulated {
+            return Ok(simulated);
+        }
+        // A hold needs of ptrace(2) what a fault of clocks does.
+        self.clocks()?;
+        let check = |node: &Node| {
+            let processes = node.processes().unwrap_or_default();
+            threads::check(&Vec::from_iter(processes.iter().map(|process| process.pid)))
+        };
+        let checked = self
+            .threads_tried
+            .get_or_init(|| self.nodes.first().map_or(Ok(()), check));
+        checked.clone().map(|()| self as &dyn Threads)
     }
 
     fn limits(&self) -> Result<&dyn faults::Limits, Unavailable> {
@@ -154,6 +168,23 @@ impl faults::Clocks for Cluster {
         distortions: &[(u64, Distortion)],
     ) -> Result<Value, TargetError> {
         Ok(self.distort(node, clock, distortions)?)
+    }
+}
+
+impl Threads for Cluster {
+    fn hold(&self, node: &str, fault: u64, snare: &Snare) -> Result<(), TargetError> {
+        Ok(self.node(node)?.hold_thread(fault, snare)?)
+    }
+
+    fn has_caught(&self, node: &str, fault: u64) -> bool {
+        self.node(node)
+            .is_ok_and(|node| node.threads.lock().has_caught(fault))
+    }
+
+    fn release(&self, node: &str, fault: u64) -> Result<Value, TargetError> {
+        Ok(histories::to_value(
+            &self.node(node)?.threads.lock().release(fault),
+        ))
     }
 }
 

@@ -45,6 +45,7 @@ use crate::process::scope::{Ended, Process, Scope, is_alive};
 use crate::process::uptime::Uptime;
 use crate::process::watched::Watched;
 use crate::sdk;
+use crate::threads::NodeThreads;
 
 /// A node that can be repeatedly started, killed, paused and resumed.
 pub(crate) struct Node {
@@ -61,6 +62,8 @@ pub(crate) struct Node {
     current: Mutex<Option<Life>>,
     /// Lock order: after `current`, which serializes actions on the node's processes.
     clocks: Mutex<NodeClocks>,
+    /// Lock order: after `current`.
+    pub threads: Mutex<NodeThreads>,
     /// Lock order: after `current`.
     pub versions: Mutex<Versions>,
     /// The commands for restarts, if they differ from the first start.
@@ -110,6 +113,7 @@ impl Node {
             limits: Mutex::new(NodeLimits::new(cgroups)),
             current: Mutex::new(None),
             clocks: Mutex::default(),
+            threads: Mutex::default(),
             versions: Mutex::default(),
             restarted: Mutex::default(),
             join_args: Mutex::default(),
@@ -266,6 +270,7 @@ impl Node {
         debug!(node = %self.spec.name, "killing");
         let processes = life.scope.processes().map_err(failed)?;
         life.end(self.disk.as_ref()).map_err(failed)?;
+        self.threads.lock().give_way();
         match processes.iter().find(|process| is_alive(process.pid)) {
             None => Ok(processes),
             Some(survivor) => {
@@ -290,6 +295,7 @@ impl Node {
         let begin = Instant::now();
         // A node that has just exited must stay down too.
         self.expect_end();
+        self.threads.lock().give_way();
         let asked = match &*self.current.lock() {
             Some(life) if life.init.status().is_none() => {
                 let gone = life.await_programs().map_err(failed)?;

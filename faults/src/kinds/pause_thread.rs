@@ -7,6 +7,8 @@ use super::common::{
     About, Data, Draws, Effect, Family, FaultKind, InWalks, Needs, Processes, Profile, Site, Undo,
 };
 use crate::aim::{Aim, Prepared, Role};
+use crate::evidence::HeldThread;
+use crate::target::Snare;
 
 pub(super) const ABOUT: About = About {
     family: Family::Process,
@@ -17,20 +19,23 @@ pub(super) const ABOUT: About = About {
     weights: &[(Profile::Explore, 1)],
 };
 
-/// Holds one thread back before a system call. Healing lets it run on.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+/// Holds one thread back at a line of its program, or in a deterministic run before a system call. Healing lets it
+/// run on.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct PauseThread {
     /// The target nodes.
     pub target: Role,
-    /// How many calls of the node pass before the one that is held. A busy thread is hit more often.
+    /// In a deterministic run, how many calls of the node pass before the one that is held.
     pub skip: u64,
-}
-
-/// One node's evidence at the healing.
-#[derive(Deserialize)]
-struct Held {
-    held_ms: u64,
+    /// The line, as in `raft.go:120`, or the function in a program without a line table. If it is unset, the thread
+    /// is held at one of a sample of lines.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub line: Option<String>,
+    /// The seed of that sample.
+    pub(crate) pick: u64,
+    /// The lines that run within this many milliseconds are passed over, so that a rare one is hit.
+    pub after_ms: u64,
 }
 
 impl FaultKind for PauseThread {
@@ -38,6 +43,12 @@ impl FaultKind for PauseThread {
         Some(PauseThread {
             target: draws.target("pause-thread")?,
             skip: draws.deal("pause-thread skip", &[0, 1, 2, 3, 5, 8, 13, 21])?,
+            line: None,
+            pick: draws.between(0, 999_999),
+            after_ms: match draws.stream.chance(1, 5) {
+                true => 0,
+                false => draws.spread(10, draws.election_ms.unwrap_or(0).clamp(200, 1_000)),
+            },
         })
     }
 
@@ -50,12 +61,17 @@ impl FaultKind for PauseThread {
     }
 
     fn inject(&self, site: &mut Site<'_>) -> Effect {
+        let snare = Snare {
+            skip: self.skip,
+            line: self.line.clone(),
+            pick: self.pick,
+            after_ms: self.after_ms,
+        };
         Effect::on_each(site.nodes(), |node| {
-            let held = site
-                .target
+            site.target
                 .threads()?
-                .hold(node, site.id, self.skip.saturating_add(1));
-            held.map(|()| Value::Nil)
+                .hold(node, site.id, &snare)
+                .map(|()| Value::Nil)
         })
     }
 
@@ -63,7 +79,7 @@ impl FaultKind for PauseThread {
         let mut effect = Effect::on_each(site.nodes(), |node| {
             site.target.threads()?.release(node, site.id)
         });
-        effect.effective = Some(effect.shows(|it: Held| it.held_ms > 0));
+        effect.effective = Some(effect.shows(|it: HeldThread| it.held_ms > 0));
         effect
     }
 }

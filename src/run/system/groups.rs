@@ -41,6 +41,12 @@ pub(crate) fn of(
     let captured = Captured::default();
     for group in &mut groups {
         group.is_main = group.definition.group == main.group;
+        group.holds_threads = plan.deterministic.is_none()
+            && plan
+                .schedule
+                .faults
+                .iter()
+                .any(|it| it.action.kind().needs_threads());
         group.groups.clone_from(&places);
         group.raft_groups = group.plan.raft_groups(plan.seed).map_err(Error::failed)?;
         group.programs = group.inventory().map_err(|why| group.problem(why))?;

@@ -107,6 +107,12 @@ impl System {
             let address = format!("{ip}:{}", self.definition.port_of(port, at));
             main.env.push(("GOFAIL_HTTP".into(), address.into()));
         }
+        // On one processor, Go would run no other goroutine while a thread is held.
+        if self.holds_threads
+            && std::thread::available_parallelism().is_ok_and(|count| count.get() == 1)
+        {
+            main.env.push(("GOMAXPROCS".into(), "2".into()));
+        }
         for (name, value) in &self.definition.node.env {
             main.env.push((name.into(), scope.expand(value)?.into()));
         }

@@ -1,8 +1,9 @@
-//! Distorts the clocks of a node, and limits its resources.
+//! Distorts the clocks of a node, holds its threads, and limits its resources.
 
 use std::io;
 use std::sync::atomic::Ordering;
 
+use faults::target::Snare;
 use faults::{Clock, Distortion, LimitShown, Resource};
 use histories::Value;
 
@@ -21,6 +22,7 @@ impl Node {
         let failed = |error| self.failed("change the clocks of", error);
         let current = self.current.lock();
         let life = current.as_ref().filter(|life| life.init.status().is_none());
+        self.threads.lock().give_way();
         let processes = || life.map_or(Ok(Vec::new()), Life::pids);
         let set = || self.clocks.lock().set(clock, distortions, processes);
         let changed = match life {
@@ -32,6 +34,26 @@ impl Node {
             true => Ok(changed.evidence),
             false => Err(failed(io::Error::other(changed.problems.join("; ")))),
         }
+    }
+
+    /// Sets a trap for one of its threads, unless the node is down or on its way there.
+    pub(crate) fn hold_thread(&self, fault: u64, snare: &Snare) -> Result<(), ClusterError> {
+        let current = self.current.lock();
+        let runs = |life: &&Life| {
+            life.init.status().is_none() && !life.is_end_expected.load(Ordering::SeqCst)
+        };
+        let arm = |life: &Life| {
+            let processes = life.pids()?;
+            // The clocks of a new process must be patched before it has a tracer.
+            let mut clocks = self.clocks.lock();
+            if !clocks.is_undistorted() {
+                life.gate
+                    .while_locked(|| clocks.patch_new_processes(|| life.pids()))?;
+            }
+            self.threads.lock().arm(fault, &processes, snare)
+        };
+        let armed = current.as_ref().filter(runs).map_or(Ok(()), arm);
+        armed.map_err(|error| self.failed("hold a thread of", error))
     }
 
     /// Returns whether new processes need their clocks patched.

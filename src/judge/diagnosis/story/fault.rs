@@ -1,7 +1,7 @@
 //! A fault as a line of a story: what it did, as far as its evidence shows.
 
 use faults::aim::Shape;
-use faults::evidence::{DiskHits, FailpointHit, Parameters};
+use faults::evidence::{DiskHits, FailpointHit, HeldThread, Parameters};
 use faults::kinds::{Family, Kind};
 use histories::{FaultSpan, Value};
 
@@ -108,7 +108,7 @@ fn action(fault: &FaultSpan, targets: &str) -> String {
             "{} of {targets} is armed",
             parameter(fault, "crash").unwrap_or("crash")
         ),
-        (Some(Kind::TornWrite | Kind::Failpoint), _) => {
+        (Some(Kind::TornWrite | Kind::Failpoint | Kind::PauseThread), _) => {
             format!("{} of {targets} is armed", fault.kind)
         }
         (Some(Kind::Command), _) => {
@@ -141,6 +141,13 @@ fn action(fault: &FaultSpan, targets: &str) -> String {
 fn firing(fault: &FaultSpan, node: &str) -> Option<String> {
     if let Some(hit) = FailpointHit::on(node, &fault.heal_evidence) {
         return hit.fired.then(|| format!(", and fires at `{}`", hit.point));
+    }
+    if let Some(held) = HeldThread::on(node, &fault.heal_evidence) {
+        return Some(format!(
+            ", and holds a thread of {node} at `{}` for {} ms",
+            held.line.or(held.call)?,
+            held.held_ms
+        ));
     }
     let access = DiskHits::on(node, &fault.heal_evidence)?.at?;
     let moment = parameter(fault, "moment").unwrap_or("at");

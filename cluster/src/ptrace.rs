@@ -16,7 +16,7 @@ use nix::errno::Errno;
 use nix::unistd::Pid;
 
 /// The registers of a thread.
-pub(super) type Registers = libc::user_regs_struct;
+pub(crate) type Registers = libc::user_regs_struct;
 
 /// The event for a requested stop or a group-stop by SIGSTOP (ptrace(2)).
 const PTRACE_EVENT_STOP: i32 = 128;
@@ -24,13 +24,14 @@ const PTRACE_EVENT_STOP: i32 = 128;
 /// linux/ptrace.h; not in every C library.
 const PTRACE_SEIZE: u32 = 0x4206;
 const PTRACE_INTERRUPT: u32 = 0x4207;
+const PTRACE_LISTEN: u32 = 0x4208;
 const PTRACE_GETSIGMASK: u32 = 0x420a;
 const PTRACE_SETSIGMASK: u32 = 0x420b;
 const PTRACE_GET_RSEQ_CONFIGURATION: u32 = 0x420f;
 
 /// The state of a traced thread.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum State {
+pub(crate) enum State {
     /// It runs, or is in the kernel.
     Running,
     /// It stopped as asked, or is stopped by SIGSTOP like its whole process.
@@ -39,58 +40,70 @@ pub(super) enum State {
     AtSystemCall,
     /// It stopped because this signal is about to be delivered to it.
     AtSignal(i32),
+    /// It stopped at this event of ptrace(2), such as a fork.
+    AtEvent(i32),
     /// It has exited.
     Ended,
 }
 
-/// Attaches to the thread without stopping it.
-pub(super) fn seize(thread: Pid) -> nix::Result<()> {
+/// Attaches to the thread without stopping it. `options` name the events at which it stops.
+pub(crate) fn seize(thread: Pid, options: i32) -> nix::Result<()> {
     request(
         PTRACE_SEIZE,
         thread,
         0,
-        libc::PTRACE_O_TRACESYSGOOD as usize,
+        (options | libc::PTRACE_O_TRACESYSGOOD) as usize,
     )
 }
 
+/// Lets a thread stay stopped with its process, until that gets SIGCONT.
+pub(crate) fn listen(thread: Pid) -> nix::Result<()> {
+    request(PTRACE_LISTEN, thread, 0, 0)
+}
+
+/// Returns whether a thread that is [`State::Stopped`] has stopped with its process.
+pub(crate) fn is_in_group_stop(thread: Pid) -> bool {
+    nix::sys::ptrace::getsiginfo(thread).is_ok_and(|stop| stop.si_signo != libc::SIGTRAP)
+}
+
 /// Asks the thread to stop, at the latest before it runs another instruction of its program.
-pub(super) fn interrupt(thread: Pid) -> nix::Result<()> {
+pub(crate) fn interrupt(thread: Pid) -> nix::Result<()> {
     request(PTRACE_INTERRUPT, thread, 0, 0)
 }
 
 /// Resumes the thread and delivers this signal (0 for none).
-pub(super) fn resume(thread: Pid, signal: i32) -> nix::Result<()> {
+pub(crate) fn resume(thread: Pid, signal: i32) -> nix::Result<()> {
     request(libc::PTRACE_CONT as u32, thread, 0, signal as usize)
 }
 
 /// Resumes the thread until the next system call entry or exit.
-pub(super) fn resume_to_system_call(thread: Pid, signal: i32) -> nix::Result<()> {
+pub(crate) fn resume_to_system_call(thread: Pid, signal: i32) -> nix::Result<()> {
     request(libc::PTRACE_SYSCALL as u32, thread, 0, signal as usize)
 }
 
 /// Lets the thread run one instruction.
-pub(super) fn step(thread: Pid) -> nix::Result<()> {
+pub(crate) fn step(thread: Pid) -> nix::Result<()> {
     request(libc::PTRACE_SINGLESTEP as u32, thread, 0, 0)
 }
 
 /// Sends a signal to a process.
-pub(super) fn send(process: Pid, signal: i32) -> nix::Result<()> {
+pub(crate) fn send(process: Pid, signal: i32) -> nix::Result<()> {
     // SAFETY: takes numbers only. The wrapper of `nix` does not know real-time signals.
     Errno::result(unsafe { libc::kill(process.as_raw(), signal) }).map(drop)
 }
 
 /// Detaches from the thread and delivers this signal (0 for none).
-pub(super) fn detach(thread: Pid, signal: i32) -> nix::Result<()> {
+pub(crate) fn detach(thread: Pid, signal: i32) -> nix::Result<()> {
     request(libc::PTRACE_DETACH as u32, thread, 0, signal as usize)
 }
 
 /// Writes eight bytes into the thread's memory, read-only mappings included.
-pub(super) fn poke(thread: Pid, address: u64, bytes: [u8; 8]) -> nix::Result<()> {
+pub(crate) fn poke(thread: Pid, address: u64, bytes: [u8; 8]) -> nix::Result<()> {
     let word = usize::from_ne_bytes(bytes);
     request(libc::PTRACE_POKEDATA as u32, thread, address as usize, word)
 }
 
-pub(super) fn registers(thread: Pid) -> nix::Result<Registers> {
+pub(crate) fn registers(thread: Pid) -> nix::Result<Registers> {
     let mut registers = MaybeUninit::<Registers>::uninit();
     let into = registers.as_mut_ptr() as usize;
     request(libc::PTRACE_GETREGS as u32, thread, 0, into)?;
@@ -98,27 +111,27 @@ pub(super) fn registers(thread: Pid) -> nix::Result<Registers> {
     Ok(unsafe { registers.assume_init() })
 }
 
-pub(super) fn set_registers(thread: Pid, registers: &Registers) -> nix::Result<()> {
+pub(crate) fn set_registers(thread: Pid, registers: &Registers) -> nix::Result<()> {
     let from = ptr::from_ref(registers) as usize;
     request(libc::PTRACE_SETREGS as u32, thread, 0, from)
 }
 
 /// Returns the signals that the thread blocks.
-pub(super) fn signal_mask(thread: Pid) -> nix::Result<u64> {
+pub(crate) fn signal_mask(thread: Pid) -> nix::Result<u64> {
     let mut mask = 0_u64;
     let into = &raw mut mask as usize;
     request(PTRACE_GETSIGMASK, thread, size_of::<u64>(), into)?;
     Ok(mask)
 }
 
-pub(super) fn set_signal_mask(thread: Pid, mask: u64) -> nix::Result<()> {
+pub(crate) fn set_signal_mask(thread: Pid, mask: u64) -> nix::Result<()> {
     let from = &raw const mask as usize;
     request(PTRACE_SETSIGMASK, thread, size_of::<u64>(), from)
 }
 
 /// Returns the address of the thread's rseq(2) area, or 0 if it has none. Fails on kernels before
 /// 5.13.
-pub(super) fn rseq_area(thread: Pid) -> nix::Result<u64> {
+pub(crate) fn rseq_area(thread: Pid) -> nix::Result<u64> {
     // struct ptrace_rseq_configuration: a pointer, two numbers, flags and padding.
     let mut configuration = [0_u64; 3];
     let into = configuration.as_mut_ptr() as usize;
@@ -132,21 +145,29 @@ pub(super) fn rseq_area(thread: Pid) -> nix::Result<u64> {
 }
 
 /// Polls the state of a thread that the calling thread traces.
-pub(super) fn state(thread: Pid) -> nix::Result<State> {
-    let mut status = 0;
-    // Wait by id and only for our own tracees: other threads wait for their own children.
-    let flags = libc::__WALL | libc::__WNOTHREAD | libc::WNOHANG;
-    // SAFETY: the kernel writes one int, which lives as long as the call. The wrapper of `nix` does
-    // not know real-time signals and would lose a stop for one.
-    let waited = unsafe { libc::waitpid(thread.as_raw(), &raw mut status, flags) };
-    match Errno::result(waited) {
-        Ok(0) => Ok(State::Running),
-        Ok(_) => Ok(decode(status)),
+pub(crate) fn state(thread: Pid) -> nix::Result<State> {
+    match wait(thread.as_raw(), libc::WNOHANG) {
+        Ok((id, state)) if id == thread => Ok(state),
+        Ok(_) | Err(Errno::EINTR) => Ok(State::Running),
         // execve(2) changed its thread id, or it was reaped with its process.
         Err(Errno::ECHILD) => Ok(State::Ended),
-        Err(Errno::EINTR) => Ok(State::Running),
         Err(error) => Err(error),
     }
+}
+
+/// Waits until any thread that the calling thread traces stops or exits.
+pub(crate) fn next_event() -> nix::Result<(Pid, State)> {
+    wait(-1, 0)
+}
+
+fn wait(id: i32, flags: i32) -> nix::Result<(Pid, State)> {
+    let mut status = 0;
+    // Wait only for our own tracees: other threads wait for their own children.
+    let flags = flags | libc::__WALL | libc::__WNOTHREAD;
+    // SAFETY: the kernel writes one int, which lives as long as the call. The wrapper of `nix` does
+    // not know real-time signals and would lose a stop for one.
+    let waited = unsafe { libc::waitpid(id, &raw mut status, flags) };
+    Errno::result(waited).map(|id| (Pid::from_raw(id), decode(status)))
 }
 
 fn decode(status: i32) -> State {
@@ -156,6 +177,7 @@ fn decode(status: i32) -> State {
     let signal = libc::WSTOPSIG(status);
     match status >> 16 {
         PTRACE_EVENT_STOP => State::Stopped,
+        event @ 1.. => State::AtEvent(event),
         _ if signal == libc::SIGTRAP | 0x80 => State::AtSystemCall,
         _ => State::AtSignal(signal),
     }
