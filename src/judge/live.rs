@@ -34,7 +34,7 @@ use follower::Follower;
 /// The check that tells of an unconfirmed violation. Its name is part of the JSON.
 const UNCONFIRMED: &str = "online";
 /// The polling interval while the history does not grow.
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// The pause after a check, as a multiple of its duration. This leaves CPU time for the nodes.
 const PAUSE_PER_CHECK: u32 = 4;
 /// The lag above which the check is reported as behind.

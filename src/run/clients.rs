@@ -547,6 +547,9 @@ impl ClientLoop {
         let position = self.client.position();
         all.recorder.complete_at(recorded, position)?;
         count.fetch_add(1, Ordering::Relaxed);
+        if outcome == Outcome::Ok {
+            all.signal.announce_operation();
+        }
         if !is_read {
             if !all.tally.has_served() {
                 all.tally.note_refusal(completion.error.clone());

@@ -26,8 +26,10 @@ pub(crate) use service::ServiceWait;
 
 /// The maximum number of attempts to heal a fault at the end of a run.
 const HEAL_ATTEMPTS_MAX: u32 = 3;
-/// The polling interval for conditions that no monitor announces, such as a count of operations.
+/// The polling interval for a count of operations while they come quickly. Otherwise the next one is announced.
 const POLL_MS: u64 = 5;
+/// The same while a fault waits for another to fire, and while another step waits for the system.
+const SLOW_POLL_MS: u64 = 15;
 /// The same while a fault waits for a file operation, or for a line in a log that must be polled.
 const LOG_POLL_MS: u64 = 1;
 /// The longest wait for an announcement.
@@ -89,6 +91,8 @@ pub(crate) fn follow(
     injector: &mut Injector,
 ) -> (Vec<Fault>, Option<Paced>) {
     let mut agenda = Agenda::new(nemesis.schedule, nemesis.available);
+    let members = nemesis.target.membership();
+    agenda.overlap_changes(members.is_ok_and(|members| members.can_readmit().is_ok()));
     let faults = &nemesis.schedule.faults;
     // After damage to its files, a correct node may stay down.
     let damage = faults.iter().find(|it| it.action.kind().damage_lasts());
@@ -119,6 +123,8 @@ pub(crate) fn follow(
         last_begun: None,
         healed_at_writes: None,
         ended_by: None,
+        operations_seen: 0,
+        has_new_operations: false,
         pacing: Pacing::default(),
         service: nemesis.service,
     };
@@ -161,6 +167,9 @@ struct Passage<'a> {
     healed_at_writes: Option<u64>,
     /// The ID of the fault that has ended the run.
     ended_by: Option<u64>,
+    /// The operations that had succeeded at the last look, and whether more than one of them was new.
+    operations_seen: u64,
+    has_new_operations: bool,
     pacing: Pacing,
     service: ServiceWait,
 }
@@ -307,29 +316,49 @@ impl Passage<'_> {
     /// Has what the faults wait for announced at once. Returns how soon to look for the rest, and at most
     /// this interval.
     fn prepare_wait(&self, poll_ms: u64) -> Duration {
-        use Condition::{Fired, Leaders, Leads, Operations, Progress, Reads, Served, Writes};
+        use Condition::{
+            AllFollow, Fired, Leaders, Leading, Leads, Operations, Progress, Reads, Served, Writes,
+        };
+        let nemesis = self.nemesis;
         let awaits = |test: fn(&Condition) -> bool| {
             self.agenda.awaited().any(|(condition, _)| test(condition))
         };
         let awaits_leader =
             awaits(|condition| matches!(condition, Leaders(_) | Leads(_) | Progress));
-        (self.nemesis.logs).set_urgent(awaits_leader || self.agenda.awaits_log());
-        let poll_ms = if self.polls_logs()
+        nemesis
+            .logs
+            .set_urgent(awaits_leader || self.agenda.awaits_log());
+        let counts = awaits(|it| {
+            matches!(
+                it,
+                Writes(_) | Reads(_) | Operations(_) | Served(_) | Progress
+            )
+        });
+        // Tests make their operations unannounced.
+        let is_busy = self.has_new_operations || nemesis.quiet.is_some();
+        (nemesis.signal).set_awaited(
+            counts && !is_busy,
+            awaits(|it| matches!(it, AllFollow | Leading(_) | Leads(_))),
+        );
+        let needed_ms = if self.polls_logs()
             || awaits(|condition| matches!(condition.sign(), Some(Sign::File(_))))
         {
             LOG_POLL_MS
-        } else if awaits(|condition| {
-            matches!(
-                condition,
-                Writes(_) | Reads(_) | Operations(_) | Fired(_) | Served(_)
-            )
-        }) || awaits(|condition| *condition == Progress) && !self.nemesis.signal.is_idle()
-        {
+        } else if counts && (is_busy || self.operations() != self.operations_seen) {
             POLL_MS
+        } else if awaits(|condition| matches!(condition, Fired(_))) {
+            SLOW_POLL_MS
         } else {
             poll_ms
         };
-        self.nemesis.pace.stretch(Duration::from_millis(poll_ms))
+        nemesis
+            .pace
+            .stretch(Duration::from_millis(needed_ms.min(poll_ms)))
+    }
+
+    fn operations(&self) -> u64 {
+        let observed = (self.nemesis.observed)();
+        observed.ok_reads + observed.ok_writes
     }
 
     fn polls_logs(&self) -> bool {
@@ -343,6 +372,9 @@ impl Passage<'_> {
         }
         self.nemesis.logs.follower.update(self.agenda.sightings());
         let mut observed = (self.nemesis.observed)();
+        let operations = observed.ok_reads + observed.ok_writes;
+        self.has_new_operations =
+            operations > std::mem::replace(&mut self.operations_seen, operations) + 1;
         self.disks.poll(injector, self.agenda.sightings());
         self.agenda.add_transitions(injector.transitions());
         let add_faults = |observed: &mut Observed| {
@@ -430,7 +462,7 @@ impl Passage<'_> {
         let step = (self.agenda).next_beside(&self.unfinished, now_ms, &observed);
         match step.and_then(|step| Some((step, step.fault()?))) {
             Some((step, at)) => self.take(step, &nemesis.schedule.faults[at], injector),
-            None => return self.prepare_wait(POLL_MS),
+            None => return self.prepare_wait(SLOW_POLL_MS),
         }
         Duration::ZERO
     }

@@ -41,6 +41,8 @@ pub(crate) struct Signal(Arc<Shared>);
 struct Shared {
     phase: AtomicU8,
     is_idle: AtomicBool,
+    awaits_operation: AtomicBool,
+    awaits_roles: AtomicBool,
     has_news: Mutex<bool>,
     changed: Condvar,
     announced: Condvar,
@@ -70,6 +72,25 @@ impl Signal {
     /// Whether faults keep the cluster nearly idle.
     pub(crate) fn is_idle(&self) -> bool {
         self.phase() == Phase::Main && self.0.is_idle.load(Ordering::Relaxed)
+    }
+
+    /// Says whether a fault waits for the next operation that succeeds, and whether one waits for the nodes' roles.
+    pub(crate) fn set_awaited(&self, operation: bool, roles: bool) {
+        self.0.awaits_operation.store(operation, Ordering::SeqCst);
+        self.0.awaits_roles.store(roles, Ordering::Relaxed);
+    }
+
+    pub(crate) fn awaits_roles(&self) -> bool {
+        self.phase() != Phase::Main || self.0.awaits_roles.load(Ordering::Relaxed)
+    }
+
+    /// Says that an operation has succeeded.
+    pub(crate) fn announce_operation(&self) {
+        if self.0.awaits_operation.load(Ordering::SeqCst)
+            && self.0.awaits_operation.swap(false, Ordering::SeqCst)
+        {
+            self.announce();
+        }
     }
 
     /// Says that something has happened that a fault may wait for.

@@ -26,6 +26,8 @@ const POLL_MS: u64 = 100;
 /// at least `POLL_MS_MIN` apart.
 const POLLS_PER_ELECTION: u64 = 8;
 const POLL_MS_MIN: u64 = 20;
+/// How often they are asked while no fault waits for their roles, and their logs tell who leads.
+const RELAXED_PAUSE: Duration = Duration::from_millis(250);
 /// How long a node still counts as leader after its last claim. Responses can be late, and
 /// elections take time.
 const LEADERLESS_AFTER: Duration = Duration::from_secs(1);
@@ -365,9 +367,10 @@ impl LeaderMonitor {
                 signal.announce();
             }
             // If the logs tell of elections, quick polls would only take the nodes' processor time.
-            let pause = match (has_logged_wins, signal.is_idle()) {
-                (true, true) => Duration::from_millis(POLL_MS) * IDLE_FACTOR,
-                (true, false) if all_follow => pause.max(Duration::from_millis(POLL_MS)),
+            let pause = match has_logged_wins {
+                true if signal.is_idle() => Duration::from_millis(POLL_MS) * IDLE_FACTOR,
+                true if !signal.awaits_roles() => pause.max(RELAXED_PAUSE),
+                true if all_follow => pause.max(Duration::from_millis(POLL_MS)),
                 _ => pause,
             };
             runtime.block_on(async { tokio::time::sleep(pause).await });

@@ -18,6 +18,8 @@ use crate::run::phase::{Phase, Signal};
 use crate::units::ms;
 
 const STEP: Duration = Duration::from_millis(500);
+/// For one part in so many of the limit, only a late waking counts as a stall.
+const UNMEASURED_PART: u64 = 4;
 
 /// The cluster, or one Raft group, whose outage the updates of the others would hide.
 struct Watched<'a> {
@@ -28,13 +30,14 @@ struct Watched<'a> {
     is_out: bool,
 }
 
-/// Watches the clients until the faults are over. The nodes' data is on the disk of `folder`.
+/// Watches the clients until the faults are over. The nodes' data is on the disk of `folder`, and an
+/// outage may last for `limit_ms`.
 pub(crate) fn watch(
     clients: &Clients<'_>,
     raft_groups: &[&LeaderMonitor],
     signal: &Signal,
     clock: &Clock,
-    folder: &Path,
+    (folder, limit_ms): (&Path, u64),
     record: &dyn Fn(Outage),
 ) {
     let afresh = |raft_group| Watched {
@@ -53,12 +56,21 @@ pub(crate) fn watch(
     while signal.phase() == Phase::Main {
         let begun = Instant::now();
         let wait = || _ = signal.wait_until(begun + STEP, Phase::Main);
-        // Measuring stalls takes processor time, so it begins only after an update has failed.
-        let is_any_out = all.iter().any(|watched| watched.is_out);
-        let stall = is_any_out.then(|| Stall::watching(Some(folder), |_| wait()).1);
-        if !is_any_out {
-            wait();
-        }
+        // Measuring stalls takes processor time, so it begins only after an update has failed, and not in the many
+        // outages that are far from the limit.
+        let is_long = |watched: &Watched<'_>| {
+            watched.is_out && ms(clock.elapsed()) - watched.since_ms >= limit_ms / UNMEASURED_PART
+        };
+        let stall = match all.iter().any(is_long) {
+            true => Stall::watching(Some(folder), |_| wait()).1,
+            false => {
+                wait();
+                Stall {
+                    stalled_ms: ms(begun.elapsed().saturating_sub(STEP)),
+                    waited_ms: ms(begun.elapsed()),
+                }
+            }
+        };
         let failed = clients.tally.take_failed();
         for watched in &mut all {
             let now = afresh(watched.raft_group);
@@ -71,7 +83,7 @@ pub(crate) fn watch(
                 *watched = now;
                 continue;
             }
-            if let Some(stall) = stall.filter(|_| watched.is_out) {
+            if watched.is_out {
                 record(watched.step(&failed, stall));
             }
             watched.is_out |= failed.iter().next().is_some();

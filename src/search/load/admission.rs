@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, VecDeque};
 use crate::plan::format::Plan;
 
 /// The share of the processors that all work together may take. The rest is for bursts.
-const FULL_PERCENT: u64 = 80;
+const FULL_PERCENT: u64 = 90;
 /// The share that runs may take however busy others are. The scheduler shares fairly, and a stall
 /// shows when that is too little.
 const FAIR_PERCENT: u64 = 25;
@@ -17,7 +17,7 @@ const BOOTS_FAIR_PERCENT: u64 = 55;
 /// The most of the room that one run books. A run at full speed takes whatever is left, and slows
 /// down beside others.
 const RUN_PERCENT_MAX: u64 = 40;
-const RUNS_PER_PROCESSOR_MAX: u64 = 8;
+const RUNS_PER_PROCESSOR_MAX: u64 = 24;
 /// A run's estimate weighs as much as a measurement of this length.
 const ESTIMATE_MS: u64 = 3_000;
 /// A machine is strained if it stalls a light thread or a sync for longer. That is well before a
@@ -288,14 +288,14 @@ mod tests {
     #[test]
     fn runs_fill_what_others_leave_and_keep_headroom() {
         for (processors, rate, cost, others, expected) in [
-            (2, 20, 150, 0, 10),
-            (2, 20, 150, 900, 4),
+            (2, 20, 150, 0, 12),
+            (2, 20, 150, 900, 6),
             (2, 20, 150, 2_000, 3),
-            (2, 20, 10, 0, 16),
+            (2, 20, 10, 0, 48),
             (2, 0, 2_000, 0, 2),
-            (64, 0, 4_000, 0, 12),
+            (64, 0, 4_000, 0, 14),
             // The plan promises a heavy run, but the system is frugal.
-            (2, 0, 200, 0, 8),
+            (2, 0, 200, 0, 9),
         ] {
             let mut machine = Machine::new(processors, cost, others);
             // The first runs start before their cost is known.
@@ -310,13 +310,19 @@ mod tests {
         let mut machine = Machine::new(2, 150, 0);
         machine.fill(&demand(20), |_| {});
         let mut admitted = Vec::new();
-        for number in 0..4 {
+        for number in 0..5 {
             machine.room.end(number);
             admitted.push([20, 0].map(|rate| machine.room.admits(&demand(rate))));
         }
         assert_eq!(
             admitted,
-            [[true, false], [true, false], [true, false], [true, true]]
+            [
+                [true, false],
+                [true, false],
+                [true, false],
+                [true, false],
+                [true, true]
+            ]
         );
     }
 

@@ -120,10 +120,7 @@ impl Faults<'_> {
                     .scenes()
                     .iter()
                     .find(|it| it.first_fault == fault.id);
-                scene.map(|scene| match scene.combination {
-                    Some(combination) => format!("scenario {}: {combination}", scene.scenario),
-                    None => format!("scenario {}", self.run.plan.name_of(scene)),
-                })
+                scene.map(|scene| format!("scenario {}", self.run.plan.name_of(scene)))
             }
             _ => Some(nemesis::describe(fault) + &self.aim_of(fault).unwrap_or_default()),
         };

@@ -59,7 +59,7 @@ impl Monitors<'_> {
         if let Err(error) = self.run.cluster.backend.control_entrance().enter() {
             tracing::warn!(%error, "cannot see whether restarted nodes are ready");
         }
-        let pause = self.run.pace.stretch(POLL);
+        let pause = self.run.pace.stretch(2 * POLL);
         while self
             .run
             .signal
@@ -154,7 +154,7 @@ impl Monitors<'_> {
             &raft_groups,
             &self.run.signal,
             self.run.clock,
-            folder,
+            (folder, limit_ms),
             &note,
         );
     }

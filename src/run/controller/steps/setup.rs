@@ -170,7 +170,8 @@ pub(super) fn start_recorder(
     let header = Header { run: Some(run) };
     let linger = match exact::is_inside() {
         true => crate::run::pace::VIRTUAL_PERIOD,
-        false => Recorder::LINGER,
+        // At a low rate, each event would cost a write of its own.
+        false => Recorder::LINGER * 10,
     };
     Recorder::start(linger, encoding, file, &header, clock).or_failed(problem)
 }

@@ -174,7 +174,13 @@ impl LogWatcher {
                 } else {
                     period
                 };
-                let (asked, limit) = (Instant::now(), period * u32::from(is_urgent));
+                // A write ends the wait at once, unless its log must be polled.
+                let patience = if logs.lock().iter().any(Log::needs_polls) {
+                    u32::from(is_urgent)
+                } else {
+                    IDLE_FACTOR
+                };
+                let (asked, limit) = (Instant::now(), period * patience);
                 let changed = changes.wait(limit);
                 let is_silent = changed.as_ref().is_some_and(Vec::is_empty);
                 let known_until = if is_silent { asked + limit } else { asked };
@@ -187,8 +193,8 @@ impl LogWatcher {
                 follower.check_traces();
                 clients.lock().iter_mut().for_each(|it| it.limit(asked));
                 pause = match (is_urgent, is_silent) {
-                    (true, true) => Duration::ZERO,
-                    (true, false) => URGENT_PERIOD,
+                    (_, true) if patience > 0 => Duration::ZERO,
+                    (true, _) => URGENT_PERIOD,
                     (false, _) => period,
                 };
             }

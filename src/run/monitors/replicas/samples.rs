@@ -26,6 +26,7 @@ const HURRIED_PAUSE: Duration = Duration::from_millis(4);
 /// A digest may be expensive. Each pause is also this many times as long as the quickest answer.
 const PAUSE_PER_ANSWER: u32 = 30;
 const HURRIED_PAUSE_PER_ANSWER: u32 = 5;
+const RECENT_FACTOR: u32 = 3;
 const PAUSE_MAX: Duration = Duration::from_secs(2);
 /// For how long the sampling hurries, from the first sample of such a node's position.
 const HURRY_MS: u64 = 4_000;
@@ -74,6 +75,8 @@ impl Probes<'_> {
             let has_recent = self.replicas.as_ref().is_some_and(|it| it.recent.is_some());
             let pause = match !has_recent && samples.is_one_awaited(&before, &positions, at_ms) {
                 _ if signal.is_idle() => (PAUSE * IDLE_FACTOR).max(cost * PAUSE_PER_ANSWER),
+                // Its answer covers the positions since the last one.
+                _ if has_recent => (PAUSE * RECENT_FACTOR).max(cost * PAUSE_PER_ANSWER),
                 true => HURRIED_PAUSE.max(cost * HURRIED_PAUSE_PER_ANSWER),
                 false => PAUSE.max(cost * PAUSE_PER_ANSWER),
             };
