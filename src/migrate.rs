@@ -9,13 +9,27 @@ use checkers::Verdict;
 use crate::search::campaign::{Inherited, Problem, Status, Summary};
 use crate::search::signature::Signature;
 
-/// Drops the `combinations` that a plan's scenarios were to begin with. Its schedule has their faults.
+/// Drops the `combinations` that a plan's scenarios were to begin with, and the `combination` of each scene. Its
+/// schedule has their faults.
 pub(crate) fn plan(text: &str) -> Cow<'_, str> {
     let without = || {
-        let mut plan: toml::Table = text.contains("combinations").then(|| text.parse())?.ok()?;
-        let scenarios = plan.get_mut("faults")?.get_mut("scenarios")?;
-        scenarios.as_table_mut()?.remove("combinations")?;
-        Some(plan.to_string())
+        let mut plan: toml::Table = text.contains("combination").then(|| text.parse())?.ok()?;
+        let scenarios = plan
+            .get_mut("faults")?
+            .get_mut("scenarios")?
+            .as_table_mut()?;
+        let mut has_changed = scenarios.remove("combinations").is_some();
+        let scenes = scenarios
+            .get_mut("scenes")
+            .and_then(toml::Value::as_array_mut);
+        for scene in scenes
+            .into_iter()
+            .flatten()
+            .filter_map(toml::Value::as_table_mut)
+        {
+            has_changed |= scene.remove("combination").is_some();
+        }
+        has_changed.then(|| plan.to_string())
     };
     without().map_or(text.into(), Cow::Owned)
 }

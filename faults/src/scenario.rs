@@ -2,21 +2,18 @@
 //!
 //! A scenario is a function that writes a `Script`, and one line here.
 
-mod activities;
-pub(crate) mod combination;
 mod commands;
 mod custom;
 mod disks;
 mod draw;
 mod elections;
+mod failpoints;
 mod files;
 mod holders;
 mod logs;
 mod members;
 mod moves;
 mod reads;
-mod rounds;
-mod rows;
 mod script;
 mod snapshots;
 mod state;
@@ -31,10 +28,9 @@ use std::ops::RangeInclusive;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantArray};
 
-pub use combination::{Combination, Traits};
 pub use commands::Offer;
 pub use custom::{Mistake, ScenarioFile};
-pub use draw::{Scene, Staging};
+pub use draw::{Scene, Staging, Traits};
 use script::Script;
 pub use state::{Load, State};
 
@@ -239,11 +235,11 @@ scenarios! {
         with [Delay] and [Partition], nodes 3..=ANY,
         load Writes, aim WritesStranded;
     /// The transfer of a snapshot is interrupted.
-    CutSnapshot = "cut-snapshot", rows::cut_snapshot,
+    CutSnapshot = "cut-snapshot", snapshots::cut_snapshot,
         with [Kill, Partition] and [], nodes 3..=ANY,
         load Snapshots, aim SnapshotInterrupted;
     /// A follower installs a snapshot, crashes, and then leads.
-    CrashAfterSnapshot = "crash-after-snapshot", rows::crash_after_snapshot,
+    CrashAfterSnapshot = "crash-after-snapshot", snapshots::crash_after_snapshot,
         with [Kill, PowerLoss] and [], nodes 3..=ANY,
         load Snapshots, aim SnapshotInstalled;
     /// The leader's disk is slow, its power fails, and the followers that have its entries stay away.
@@ -287,7 +283,7 @@ scenarios! {
         with [Kill, Pause, Partition] and [Command], nodes 3..=ANY,
         load Writes, aim CommandRan;
     /// A node is replaced by an empty one, amid snapshots and restarts, and the new node leads.
-    ReplacedNode = "replaced-node", rows::replaced_node,
+    ReplacedNode = "replaced-node", members::replaced_node,
         with [Replace] and [], nodes 3..=ANY,
         load Writes, aim NodeReplaced;
     /// A minority is removed from the voters, and cut off with a leader that may still count it.
@@ -303,15 +299,15 @@ scenarios! {
         with [CrashPoint] and [Kill], nodes 3..=ANY,
         load Snapshots, aim CrashedAtOperation;
     /// Nodes crash or sleep at failpoints while they serve and take snapshots.
-    FailpointInService = "failpoint-in-service", rows::failpoint_in_service,
+    FailpointInService = "failpoint-in-service", failpoints::in_service,
         with [Failpoint] and [], nodes 3..=ANY,
         load Writes, aim FailpointFired;
     /// The same while a follower receives a snapshot.
-    FailpointInCatchUp = "failpoint-in-catch-up", rows::failpoint_in_catch_up,
+    FailpointInCatchUp = "failpoint-in-catch-up", failpoints::in_catch_up,
         with [Failpoint] and [Partition], nodes 3..=ANY,
         load Snapshots, aim FailpointFired;
     /// The same during an election, and while the old leader rejoins.
-    FailpointInElection = "failpoint-in-election", rows::failpoint_in_election,
+    FailpointInElection = "failpoint-in-election", failpoints::in_election,
         with [Failpoint] and [Partition], nodes 3..=ANY,
         load Any, aim FailpointFired;
     /// A leader is cut off with no write pending, and is asked only to read.
@@ -359,11 +355,11 @@ scenarios! {
         with [CrashPoint] and [], nodes 1..=ANY,
         load Writes, aim CrashedAtOperation;
     /// In a nearly idle cluster, leader after leader is cut off after a few packets.
-    Rounds = "rounds", rounds::rounds,
+    Rounds = "rounds", walk::rounds,
         with [Partition] and [Delay, CutAfter], nodes 3..=ANY,
         load Idle, aim LeaderChanged;
-    /// One or two faults hit an activity of the system.
-    Generated = "generated", activities::generated,
+    /// One track of a walk provokes an activity of the system, and another hits nodes as they log its events.
+    Generated = "generated", walk::generated,
         with [] and [Partition], nodes 3..=ANY,
         load Any, aim FaultTookEffect;
     /// A scenario from the user's file.
@@ -374,7 +370,7 @@ scenarios! {
     CrashImages = "crash-images", tour::tour,
         with [Kill] and [], nodes 3..=ANY,
         load Snapshots, aim FaultTookEffect;
-    /// Dozens of overlapping faults of a few drawn types, with no recovery in between.
+    /// Several independent tracks of faults at once, with no recovery in between.
     Walk = "walk", walk::walk,
         with [] and [], nodes 1..=ANY,
         load Any, aim FaultTookEffect;
@@ -419,19 +415,22 @@ impl Scenario {
             .join(", ")
     }
 
-    /// Its share of a campaign's time, relative to the others. Only those with many variants get more.
-    pub fn weight(self) -> u64 {
-        match self {
-            Scenario::Walk => 60,
-            Scenario::Generated => 12,
-            Scenario::Rounds | Scenario::Custom => 6,
-            _ => 1,
-        }
-    }
-
-    /// Returns whether a walk can draw all that it can.
+    /// Returns whether the tracks of a walk do all that it does.
     pub fn is_part_of_walk(self) -> bool {
-        matches!(self, Scenario::SingleFaults | Scenario::Generated)
+        use Scenario::*;
+        matches!(
+            self,
+            SingleFaults
+                | Generated
+                | Failover
+                | FailoverOnBadLinks
+                | RestartInElection
+                | RivalCandidates
+                | ShiftingMajority
+                | QuickTransfers
+                | CrashInService
+                | ReplacedNode
+        )
     }
 
     /// The kinds that it cannot do without.

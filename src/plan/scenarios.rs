@@ -6,7 +6,7 @@ use std::sync::Arc;
 use faults::kinds::{CrashKind, Family, Kind, Point};
 use faults::scenario::{Load, Offer, Scenario, ScenarioFile, Scene, Staging, State, Traits};
 use faults::schedule::{Draw, DrawError, Event, Schedule};
-use faults::target::Purpose;
+use faults::target::{Census, Purpose};
 use faults::{Profile, Timing};
 use serde::{Deserialize, Serialize};
 use systems::definition::Definition;
@@ -50,6 +50,9 @@ pub struct ScenarioPlan {
     /// The points to crash at, the most wanted first. A campaign learns them from its runs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub points: Vec<Point>,
+    /// How often the nodes made each kind of file operation in a campaign's earlier runs.
+    #[serde(default, skip_serializing_if = "Census::is_empty")]
+    pub(crate) file_operations: Census,
     /// The failpoints to arm, the most wanted first. A campaign learns them too.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub failpoints: Vec<String>,
@@ -85,6 +88,7 @@ impl ScenarioPlan {
             timing,
             events: Vec::new(),
             points: Vec::new(),
+            file_operations: Census::new(),
             failpoints: Vec::new(),
             patience: BTreeMap::new(),
             commands: Vec::new(),
@@ -126,6 +130,7 @@ impl ScenarioPlan {
         staging.patience = &self.patience;
         staging.events = &self.events;
         staging.points = &self.points;
+        staging.census = &self.file_operations;
         staging.failpoints = &self.failpoints;
         staging.commands = &self.commands;
         staging.traits = plan.traits();
@@ -192,6 +197,7 @@ impl Plan {
             has_snapshots: self.has_snapshots(),
             may_idle: self.has_independent_operations(),
             may_disturb_start: self.why_first_start_is_spared().is_none(),
+            rejoins_empty: self.rejoins_empty(),
         }
     }
 

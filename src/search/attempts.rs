@@ -1,5 +1,5 @@
 //! The table of attempts and hits, by which a campaign goes for what it has tried least: crash points,
-//! failpoints, and types and pairs of faults.
+//! failpoints and types of faults.
 
 use std::collections::BTreeMap;
 

@@ -26,7 +26,6 @@ mod reach;
 pub(crate) mod report;
 mod reservations;
 mod runs;
-mod scheduler;
 mod sequence;
 mod settings;
 mod shard;

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use checkers::Verdict;
 use faults::evidence::DiskHits;
 use faults::kinds::{Action, Kind, Point};
-use faults::scenario::{Combination, Scenario, State};
+use faults::scenario::{Scenario, State};
 use faults::target::Census;
 use serde::{Deserialize, Serialize};
 
@@ -66,9 +66,6 @@ pub(crate) struct RunSummary {
     /// The name of each `custom` one among them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) custom: Vec<String>,
-    /// The generated ones whose activity and faults the history shows.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) combinations: Vec<Combination>,
     /// How often the leader changed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) elections: Option<u64>,
@@ -442,9 +439,6 @@ impl RunSummary {
             reached,
             custom: scenes()
                 .filter_map(|played| played.scene.file.map(|_| played.name.clone()))
-                .collect(),
-            combinations: scenes()
-                .filter_map(|played| played.scene.combination.filter(|_| is_whole(played)))
                 .collect(),
             elections: judged.map(|_| aims.elections),
             played: aims.scenes,

@@ -263,5 +263,5 @@ fn a_campaign_plays_a_file_beside_generated_scenarios_and_counts_both() {
         runs.iter()
             .any(|run| run["custom"][0] == "mine" && run["elections"].as_u64() >= Some(2))
     );
-    assert!(runs.iter().any(|run| run["combinations"][0].is_object()));
+    assert!(runs.iter().any(|run| run["scenarios"][0] == "generated"));
 }

@@ -14,7 +14,7 @@ pub(super) const ABOUT: About = About {
     needs: Needs::Clocks,
     processes: Processes::Untouched,
     data: Data::Kept,
-    in_walks: InWalks::StepOrBackground(1),
+    in_walks: InWalks::Weight(1),
     weights: &[(Profile::Clock, 1)],
 };
 

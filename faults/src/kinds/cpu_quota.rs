@@ -15,7 +15,7 @@ pub(super) const ABOUT: About = About {
     needs: Needs::Limits,
     processes: Processes::Untouched,
     data: Data::Kept,
-    in_walks: InWalks::Step(1),
+    in_walks: InWalks::Weight(1),
     weights: &[(Profile::Hostile, 1)],
 };
 

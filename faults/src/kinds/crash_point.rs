@@ -20,7 +20,7 @@ pub(super) const ABOUT: About = About {
     needs: Needs::Disks,
     processes: Processes::Interrupted,
     data: Data::UnsyncedLost,
-    in_walks: InWalks::Step(5),
+    in_walks: InWalks::Weight(5),
     // Crash points have the most variants.
     weights: &[(Profile::Disk, 2), (Profile::Explore, 1)],
 };

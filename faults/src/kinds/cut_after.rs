@@ -12,7 +12,7 @@ pub(super) const ABOUT: About = About {
     needs: Needs::CountedCuts,
     processes: Processes::Untouched,
     data: Data::Kept,
-    in_walks: InWalks::Step(3),
+    in_walks: InWalks::Weight(6),
     weights: &[(Profile::Explore, 1)],
 };
 

@@ -11,7 +11,7 @@ pub(super) const ABOUT: About = About {
     needs: Needs::Messages(|| Delay::default().treatment()),
     processes: Processes::Untouched,
     data: Data::Kept,
-    in_walks: InWalks::Step(4),
+    in_walks: InWalks::Weight(4),
     weights: &[(Profile::Hostile, 1), (Profile::Explore, 4)],
 };
 

@@ -15,7 +15,7 @@ pub(super) const ABOUT: About = About {
     needs: Needs::Disks,
     processes: Processes::MayExit(FaultError::NoSpace),
     data: Data::Kept,
-    in_walks: InWalks::Step(3),
+    in_walks: InWalks::Weight(3),
     weights: &[(Profile::Disk, 1)],
 };
 

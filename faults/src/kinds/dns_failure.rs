@@ -16,7 +16,7 @@ pub(super) const ABOUT: About = About {
     // A node may refuse to start while it cannot find its peers.
     processes: Processes::MayExit(FaultError::NoName),
     data: Data::Kept,
-    in_walks: InWalks::Step(1),
+    in_walks: InWalks::Weight(1),
     weights: &[],
 };
 

@@ -11,7 +11,7 @@ pub(super) const ABOUT: About = About {
     needs: Needs::Messages(|| Duplicate::default().treatment()),
     processes: Processes::Untouched,
     data: Data::Kept,
-    in_walks: InWalks::StepOrBackground(1),
+    in_walks: InWalks::Weight(1),
     weights: &[(Profile::Hostile, 1), (Profile::Explore, 2)],
 };
 

@@ -19,7 +19,7 @@ pub(super) const ABOUT: About = About {
     needs: Needs::Failpoints,
     processes: Processes::Interrupted,
     data: Data::Kept,
-    in_walks: InWalks::Step(6),
+    in_walks: InWalks::Weight(6),
     weights: &[(Profile::Explore, 1)],
 };
 

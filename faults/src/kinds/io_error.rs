@@ -1,4 +1,4 @@
-//! I/O error: reads, writes or fsyncs of a node fail with EIO.
+//! I/O error: file operations of a node fail with EIO.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,7 +8,6 @@ use super::common::{
     Site, Undo,
 };
 use crate::aim::{Aim, Prepared, Role};
-use crate::target::FileOperation::{Fsync, Read, Rename, Write};
 use crate::target::{DiskRule, FileAccess, FileOperation};
 
 pub(super) const ABOUT: About = About {
@@ -16,7 +15,7 @@ pub(super) const ABOUT: About = About {
     needs: Needs::Disks,
     processes: Processes::MayExit(FaultError::Io),
     data: Data::Kept,
-    in_walks: InWalks::Step(4),
+    in_walks: InWalks::Weight(4),
     weights: &[(Profile::Disk, 1), (Profile::Explore, 1)],
 };
 
@@ -46,30 +45,20 @@ impl Default for IoError {
     }
 }
 
-/// Operations for random schedules. Only a walk has the last two: most programs read only as they
-/// start, and seldom rename, so those need another fault to take effect.
-const OPERATIONS: [FileOperation; 6] = [Write, Fsync, Write, Fsync, Read, Rename];
+/// Operations for timed schedules. The others are so rare that they need another fault to take effect, as in a walk.
+const OPERATIONS: [FileOperation; 2] = [FileOperation::Write, FileOperation::Fsync];
 
 impl FaultKind for IoError {
     fn draw(draws: &mut Draws<'_>) -> Option<Self> {
         Some(IoError {
             target: draws.target_among("io-error", &TARGETS)?,
-            operation: match draws.election_ms {
-                Some(_) => draws.deal("io-error any operation", &OPERATIONS)?,
-                None => draws.deal("io-error operation", &OPERATIONS[..2])?,
-            },
+            operation: draws.deal("io-error operation", &OPERATIONS)?,
             path: "*".to_owned(),
             once: draws.deal("io-error once", &[true, false])?,
         })
     }
 
     fn problem(&self) -> Option<(&'static str, String)> {
-        if !OPERATIONS.contains(&self.operation) {
-            return Some((
-                "operation",
-                format!("{}, expected read, write, fsync or rename", self.operation),
-            ));
-        }
         pattern_problem(&self.path)
     }
 

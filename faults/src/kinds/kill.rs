@@ -14,7 +14,7 @@ pub(super) const ABOUT: About = About {
     needs: Needs::Nothing,
     processes: Processes::Killed,
     data: Data::Kept,
-    in_walks: InWalks::Step(6),
+    in_walks: InWalks::Weight(6),
     weights: &[
         (Profile::Gentle, 1),
         (Profile::Default, 1),

@@ -13,7 +13,7 @@ pub(super) const ABOUT: About = About {
     needs: Needs::Nothing,
     processes: Processes::Interrupted,
     data: Data::Kept,
-    in_walks: InWalks::Step(1),
+    in_walks: InWalks::Weight(1),
     weights: &[(Profile::Hostile, 1), (Profile::Explore, 1)],
 };
 

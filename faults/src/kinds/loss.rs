@@ -11,7 +11,7 @@ pub(super) const ABOUT: About = About {
     needs: Needs::Messages(|| Loss::default().treatment()),
     processes: Processes::Untouched,
     data: Data::Kept,
-    in_walks: InWalks::StepOrBackground(2),
+    in_walks: InWalks::Weight(2),
     weights: &[(Profile::Hostile, 1), (Profile::Explore, 1)],
 };
 

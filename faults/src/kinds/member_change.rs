@@ -20,7 +20,7 @@ pub(super) const ABOUT: About = About {
     needs: Needs::Membership,
     processes: Processes::Untouched,
     data: Data::Kept,
-    in_walks: InWalks::Step(5),
+    in_walks: InWalks::Weight(5),
     weights: &[(Profile::Explore, 1)],
 };
 

@@ -15,7 +15,7 @@ pub(super) const ABOUT: About = About {
     needs: Needs::Cuts,
     processes: Processes::Untouched,
     data: Data::Kept,
-    in_walks: InWalks::Step(6),
+    in_walks: InWalks::Weight(10),
     // Partitions have the most variants.
     weights: &[
         (Profile::Gentle, 2),

@@ -16,7 +16,7 @@ pub(super) const ABOUT: About = About {
     needs: Needs::Nothing,
     processes: Processes::Paused,
     data: Data::Kept,
-    in_walks: InWalks::Step(3),
+    in_walks: InWalks::Weight(3),
     weights: &[
         (Profile::Gentle, 1),
         (Profile::Default, 1),

@@ -15,7 +15,7 @@ pub(super) const ABOUT: About = About {
     needs: Needs::Threads,
     processes: Processes::Untouched,
     data: Data::Kept,
-    in_walks: InWalks::Step(6),
+    in_walks: InWalks::Weight(6),
     weights: &[(Profile::Explore, 1)],
 };
 

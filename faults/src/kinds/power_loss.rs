@@ -15,7 +15,7 @@ pub(super) const ABOUT: About = About {
     needs: Needs::Disks,
     processes: Processes::Killed,
     data: Data::UnsyncedLost,
-    in_walks: InWalks::Step(5),
+    in_walks: InWalks::Weight(5),
     // Power failures reveal the most.
     weights: &[(Profile::Disk, 3), (Profile::Explore, 1)],
 };

@@ -9,7 +9,7 @@ pub(super) const ABOUT: About = About {
     needs: Needs::Packets(|| RateLimit::default().treatment()),
     processes: Processes::Untouched,
     data: Data::Kept,
-    in_walks: InWalks::StepOrBackground(1),
+    in_walks: InWalks::Weight(1),
     weights: &[(Profile::Hostile, 1), (Profile::Explore, 1)],
 };
 

@@ -14,7 +14,7 @@ pub(super) const ABOUT: About = About {
     needs: Needs::Boots,
     processes: Processes::Killed,
     data: Data::Kept,
-    in_walks: InWalks::Step(1),
+    in_walks: InWalks::Weight(1),
     weights: &[(Profile::Hostile, 1), (Profile::Clock, 1)],
 };
 

@@ -12,7 +12,7 @@ pub(super) const ABOUT: About = About {
     needs: Needs::Packets(|| RefuseConnections::default().treatment()),
     processes: Processes::Untouched,
     data: Data::Kept,
-    in_walks: InWalks::Step(1),
+    in_walks: InWalks::Weight(1),
     weights: &[(Profile::Hostile, 1)],
 };
 

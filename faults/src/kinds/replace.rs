@@ -17,7 +17,7 @@ pub(super) const ABOUT: About = About {
     needs: Needs::Replacements,
     processes: Processes::ShutDown,
     data: Data::Emptied,
-    in_walks: InWalks::Step(2),
+    in_walks: InWalks::Weight(2),
     weights: &[(Profile::Explore, 1)],
 };
 

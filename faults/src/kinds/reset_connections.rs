@@ -16,7 +16,7 @@ pub(super) const ABOUT: About = About {
     needs: Needs::Resets,
     processes: Processes::Untouched,
     data: Data::Kept,
-    in_walks: InWalks::Step(4),
+    in_walks: InWalks::Weight(4),
     weights: &[(Profile::Hostile, 1), (Profile::Explore, 1)],
 };
 

@@ -13,7 +13,7 @@ pub(super) const ABOUT: About = About {
     needs: Needs::Nothing,
     processes: Processes::ShutDown,
     data: Data::Kept,
-    in_walks: InWalks::Step(2),
+    in_walks: InWalks::Weight(2),
     weights: &[(Profile::Hostile, 1), (Profile::Explore, 1)],
 };
 

@@ -14,7 +14,7 @@ pub(super) const ABOUT: About = About {
     needs: Needs::Disks,
     processes: Processes::Untouched,
     data: Data::Kept,
-    in_walks: InWalks::Step(6),
+    in_walks: InWalks::Weight(6),
     weights: &[(Profile::Disk, 1), (Profile::Explore, 1)],
 };
 

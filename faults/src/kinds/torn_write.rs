@@ -14,7 +14,7 @@ pub(super) const ABOUT: About = About {
     needs: Needs::Disks,
     processes: Processes::Interrupted,
     data: Data::Torn,
-    in_walks: InWalks::Step(2),
+    in_walks: InWalks::Weight(2),
     weights: &[(Profile::Disk, 1), (Profile::Explore, 1)],
 };
 

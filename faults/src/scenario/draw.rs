@@ -6,10 +6,24 @@ use seeds::{Purpose, Stream};
 use serde::{Deserialize, Serialize};
 
 use super::script::Script;
-use super::{Combination, Load, Offer, Scenario, ScenarioFile, State, Timing, Traits};
+use super::{Load, Offer, Scenario, ScenarioFile, State, Timing};
 use crate::kinds::common::Draws;
 use crate::kinds::{Kind, Point};
 use crate::schedule::{Draw, DrawError, Event, FAULTS_MAX, Schedule};
+use crate::target::Census;
+
+/// What a system and its clients allow, besides kinds of faults and commands.
+#[derive(Debug, Clone, Copy)]
+pub struct Traits {
+    /// Whether the definition describes snapshots.
+    pub has_snapshots: bool,
+    /// Whether faults may ration the operations.
+    pub may_idle: bool,
+    /// Whether faults may hit the cluster's first start.
+    pub may_disturb_start: bool,
+    /// Whether a removed node can return only without its data.
+    pub rejoins_empty: bool,
+}
 
 /// What a schedule of scenarios is drawn from, besides a [`Draw`].
 #[derive(Debug, Clone, Copy)]
@@ -40,6 +54,8 @@ pub struct Staging<'a> {
     pub events: &'a [Event],
     /// The points to crash at, the most wanted first. Without any, scenarios go by operation alone.
     pub points: &'a [Point],
+    /// The file operations that the nodes are known to make.
+    pub census: &'a Census,
     /// The failpoints to arm, the most wanted first. Without any, the run picks from its list.
     pub failpoints: &'a [String],
     /// The system's commands.
@@ -73,12 +89,14 @@ impl<'a> Staging<'a> {
             patience: const { &BTreeMap::new() },
             events: &[],
             points: &[],
+            census: const { &Census::new() },
             failpoints: &[],
             commands: &[],
             traits: Traits {
                 has_snapshots: timing.snapshot_writes.is_some(),
                 may_idle: true,
                 may_disturb_start: false,
+                rejoins_empty: false,
             },
             files: &[],
             extra_kinds: &[],
@@ -97,36 +115,12 @@ pub struct Scene {
     pub scenario: Scenario,
     /// The id of its first fault. The scene ends before the next scene's first fault.
     pub first_fault: u64,
-    /// What a generated scenario consists of.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub combination: Option<Combination>,
-    /// The first and the last id of the faults that the combination or the file names.
+    /// The first and the last id of the faults that the file names.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub named_faults: Option<(u64, u64)>,
     /// The index of the user's file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub file: Option<usize>,
-}
-
-/// Like those of [`Scenario`], but a generated scenario has those of its activity.
-impl Scene {
-    /// Returns what its clients do.
-    pub fn load(self) -> Load {
-        self.combination
-            .map_or(self.scenario.load(), Combination::load)
-    }
-
-    /// Returns the state that it is after.
-    pub fn aim(self) -> State {
-        self.combination
-            .map_or(self.scenario.aim(), Combination::aim)
-    }
-
-    /// Returns the first state on the way there.
-    pub fn first_state(self) -> State {
-        self.combination
-            .map_or(self.scenario.first_state(), Combination::aim)
-    }
 }
 
 impl Schedule {
@@ -168,7 +162,7 @@ impl Schedule {
         );
         let mut ordered = firsts.iter().copied().chain(ordered);
         script.serve();
-        while (script.scenes.len() < firsts.len().max(1) || script.has_time_left())
+        while (script.scenes.len() < firsts.len().max(1) || script.left_ms() > 0)
             && let Some(scenario) = ordered
                 .next()
                 .or_else(|| script.draws.deal("scenarios", &deck))
@@ -201,7 +195,6 @@ fn play(script: &mut Script<'_>, scenario: Scenario, kind: Kind) {
     script.scene = Some(Scene {
         scenario,
         first_fault,
-        combination: None,
         named_faults: None,
         file: None,
     });

@@ -121,26 +121,25 @@ impl Script<'_> {
         turns.map(arm).collect()
     }
 
-    /// Sometimes lets a node lead, so that clients see what it has recovered.
-    fn show(&mut self, node: &Name) {
-        if self.has(Kind::Partition) && self.one_in(2) {
-            self.settle();
-            self.make_leader(node);
+    /// Mostly tests what a node makes of the next writes, or lets it lead, so that clients see what it has recovered.
+    /// `nodes` are all of them.
+    pub(super) fn test_recovery(&mut self, node: &Name, nodes: &[Name]) {
+        match self.pick([0, 0, 1, 1, 2]) {
+            _ if !self.has(Kind::Partition) => {}
+            0 if self.has(Kind::Kill) => {
+                self.all_follow();
+                self.restart_as_sole_holder(Kind::Kill, node, nodes);
+            }
+            0 | 1 => {
+                self.settle();
+                self.make_leader(node);
+            }
+            _ => {}
         }
     }
 
-    /// Like `show`, or else tests what the node makes of the next writes. `nodes` are all of them.
-    fn test_recovery(&mut self, node: &Name, nodes: &[Name]) {
-        if self.has(Kind::Partition) && self.has(Kind::Kill) && self.one_in(3) {
-            self.all_follow();
-            self.restart_as_sole_holder(Kind::Kill, node, nodes);
-        } else {
-            self.show(node);
-        }
-    }
-
-    /// A kill or a partition, for a scenario that has kills.
-    fn outage(&mut self) -> Kind {
+    /// A kill or a partition, for a scenario that has either.
+    pub(super) fn outage(&mut self) -> Kind {
         match self.has(Kind::Partition) {
             true => self.kill_or_cut(),
             false => Kind::Kill,

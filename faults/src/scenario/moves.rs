@@ -6,7 +6,7 @@ use std::slice;
 use super::script::{Begun, Script};
 use crate::aim::{Direction, Peers, Role, Shape};
 use crate::kinds::{
-    Action, Delay, Duplicate, Kill, Kind, Partition, Pause, PowerLoss, ResetConnections,
+    Action, Delay, Duplicate, Kill, Kind, Partition, Pause, PowerLoss, ResetConnections, Restart,
 };
 use crate::target::Name;
 
@@ -80,13 +80,17 @@ impl Script<'_> {
         faults.into_iter().for_each(|fault| self.end(fault));
     }
 
-    /// Pauses or kills nodes, or cuts their power.
+    /// Pauses, shuts down or kills nodes, or cuts their power.
     pub(crate) fn stop(&mut self, by: Kind, target: Role, first: &[Name]) -> Begun {
         let action = match by {
             Kind::Pause => Action::Pause(Pause { target }),
             Kind::PowerLoss => Action::PowerLoss(PowerLoss {
                 target,
                 wait_ms: POWER_WAIT_MS,
+            }),
+            Kind::Restart => Action::Restart(Restart {
+                target,
+                ..Restart::default()
             }),
             _ => Action::Kill(Kill { target }),
         };
@@ -188,19 +192,18 @@ impl Script<'_> {
         self.begin(Action::Duplicate(duplicate), &[])
     }
 
-    /// Stops the clients, with a delay that is too short to matter, if the run has delays.
-    pub(crate) fn silence(&mut self) -> Option<Begun> {
-        let carrier = self.slow_links(0.0..=0.0)?;
-        self.ration(carrier, 0);
-        Some(carrier)
+    /// Draws a fault of this kind for these targets.
+    pub(crate) fn drawn_for(&mut self, kind: Kind, target: Role) -> Option<Action> {
+        self.draws.fixed_target = Some(target);
+        let action = kind.draw(&mut self.draws);
+        self.draws.fixed_target = None;
+        action
     }
 
     /// Like `any`, on these nodes.
     pub(crate) fn aimed(&mut self, kind: Kind, target: Role, first: &[Name]) -> Option<Begun> {
-        self.draws.fixed_target = Some(target);
-        let action = kind.draw(&mut self.draws);
-        self.draws.fixed_target = None;
-        Some(self.begin(action?, first))
+        let action = self.drawn_for(kind, target)?;
+        Some(self.begin(action, first))
     }
 
     /// Begins a fault of this kind with drawn parameters.

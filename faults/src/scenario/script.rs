@@ -7,7 +7,7 @@ use std::ops::RangeInclusive;
 
 use super::files::Points;
 use super::{Load, Scene, Staging, Timing};
-use crate::aim::{Direction, Group, Peers, Role, Shape};
+use crate::aim::{Aim, Direction, Group, Peers, Role, Shape};
 use crate::kinds::common::{Draws, cards};
 use crate::kinds::{Action, Kill, Kind, Point};
 use crate::liveness;
@@ -88,8 +88,51 @@ impl<'a> Script<'a> {
         }
     }
 
-    pub(crate) fn has_time_left(&self) -> bool {
-        self.expected_ms < self.duration_ms
+    pub(crate) fn expected_ms(&self) -> u64 {
+        self.expected_ms
+    }
+
+    pub(crate) fn left_ms(&self) -> u64 {
+        self.duration_ms.saturating_sub(self.expected_ms)
+    }
+
+    /// Counts on the last step to take this long.
+    pub(crate) fn expect(&mut self, time_ms: u64) {
+        self.expected_ms += time_ms;
+    }
+
+    pub(crate) fn has_begun_scene(&self) -> bool {
+        (self.scene).is_some_and(|scene| scene.first_fault < self.next_id())
+    }
+
+    /// Writes a chain of steps for each track, which go on side by side from the beginning of the fault `first_id`.
+    /// The next step waits for all of them.
+    pub(crate) fn at_once<T>(
+        &mut self,
+        first_id: u64,
+        tracks: &[T],
+        mut write: impl FnMut(&mut Self, &T),
+    ) {
+        let start = (self.expected_ms, self.limit_ms);
+        let (mut ends, mut longest) = (Vec::new(), start);
+        for track in tracks {
+            (self.expected_ms, self.limit_ms) = start;
+            write(self, track);
+            longest = (
+                longest.0.max(self.expected_ms),
+                longest.1.max(self.limit_ms),
+            );
+            if self.next_id() > first_id {
+                ends.append(&mut self.pending);
+                self.pending.push(Condition::Began(first_id));
+            }
+        }
+        ends.retain(|condition| condition.turn().is_some());
+        ends.dedup();
+        if !ends.is_empty() {
+            self.pending = ends;
+        }
+        (self.expected_ms, self.limit_ms) = longest;
     }
 
     pub(crate) fn has_had(&self, kind: Kind) -> bool {
@@ -132,6 +175,7 @@ impl<'a> Script<'a> {
         }
         self.open.insert(place, self.limit_ms);
         let after = self.step(Condition::Began(id));
+        nodes.retain(|node| !first.contains(node));
         let planned = Planned::new(id, 0, u64::MAX, action, [first, &nodes].concat());
         self.faults.push(Planned { after, ..planned });
         Begun(place)
@@ -199,31 +243,14 @@ impl<'a> Script<'a> {
         self.sleep_ms(time_ms);
     }
 
-    /// Returns the condition that a restart's node is stopping, or that a replacement's is joining.
-    fn transition(&self, Begun(place): Begun) -> Condition {
-        let Planned { id, action, .. } = &self.faults[place];
-        match action.kind() {
-            Kind::Restart => Condition::Stopping(*id),
-            _ => Condition::Joining(*id),
-        }
-    }
-
-    /// Lets the next step wait only until the node of this fault is stopping or joining.
-    pub(crate) fn await_transition(&mut self, of: Begun) {
-        self.pending = vec![self.transition(of)];
+    /// Lets the next step wait only until the new node of this fault is joining.
+    pub(crate) fn await_transition(&mut self, Begun(place): Begun) {
+        self.pending = vec![Condition::Joining(self.faults[place].id)];
     }
 
     /// Lets the next step wait for the rest of that.
     pub(crate) fn await_end(&mut self, Begun(place): Begun) {
         self.pending.push(Condition::Ended(self.faults[place].id));
-    }
-
-    /// Lets a fault begin although the node of the other has not yet stopped or joined.
-    pub(crate) fn begin_in_transition(&mut self, Begun(fault): Begun, of: Begun) {
-        let transition = self.transition(of);
-        let after = &mut self.faults[fault].after;
-        after.retain(|condition| *condition != transition);
-        after.insert(0, transition);
     }
 
     /// Lets the nodes behind a partition get only these operations, if the clients can do that.
@@ -278,7 +305,8 @@ impl<'a> Script<'a> {
         let (id, for_ms) = (self.next_id(), self.spread_ms(0.01..=0.3));
         let first = self.faults[place].clone();
         // Any other fault chooses its targets only as it begins.
-        let target = if first.exact { Role::One } else { Role::All };
+        let is_one = first.exact && matches!(first.action.fault().aim(), Aim::Nodes(Role::One));
+        let target = if is_one { Role::One } else { Role::All };
         self.faults.push(Planned {
             after: vec![Condition::Ended(first.id), due],
             reach: first.reach,
@@ -400,15 +428,6 @@ impl<'a> Script<'a> {
         self.sleep_ms(time_ms);
     }
 
-    /// Waits as long as this fault would last in a timed schedule.
-    pub(crate) fn sleep_through(&mut self, Begun(place): Begun) {
-        let length_ms = self.faults[place]
-            .action
-            .fault()
-            .own_length_ms(&mut self.draws);
-        self.sleep_ms(length_ms.unwrap_or(self.timing.start_ms));
-    }
-
     pub(crate) fn sleep_ms(&mut self, time_ms: u64) {
         self.pending.push(Condition::Time(time_ms));
         self.expected_ms += time_ms;
@@ -418,7 +437,7 @@ impl<'a> Script<'a> {
     fn patience(&self) -> u64 {
         let learned = self
             .scene
-            .and_then(|scene| self.staging.patience.get(&scene.first_state()));
+            .and_then(|scene| self.staging.patience.get(&scene.scenario.first_state()));
         learned.map_or(1, |factor| (*factor).clamp(1, super::PATIENCE_MAX))
     }
 
@@ -523,7 +542,7 @@ impl<'a> Script<'a> {
 
     fn sends_snapshots(&self) -> bool {
         self.scene
-            .is_some_and(|scene| scene.load() == Load::Snapshots)
+            .is_some_and(|scene| scene.scenario.load() == Load::Snapshots)
     }
 
     /// Waits until the nodes have dropped the entries that their logs now end with.

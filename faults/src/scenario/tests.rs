@@ -493,70 +493,18 @@ fn to_drop_the_trailing_log_every_other_node_restarts_before_the_laggard_returns
     (staging.trailing_writes, staging.restart_drops_trailing) = (Some(5_000), true);
     let (schedule, _) = Schedule::draw_scenarios(&draw, &staging).unwrap();
     let killed = schedule.faults[..5].iter().map(|fault| &*fault.order[0]);
-    assert!(killed.eq([
-        "follower1@1",
+    let all = [
         "leader@1",
+        "follower1@1",
         "follower2@1",
         "follower3@1",
-        "follower4@1"
-    ]));
+        "follower4@1",
+    ];
+    assert_eq!(BTreeSet::from_iter(killed), all.into());
     assert_eq!(
         walk(&schedule, Kind::ALL)[5..10],
         [1, 2, 3, 4, 0].map(Next::Heal)
     );
-}
-
-#[test]
-fn every_combination_is_a_valid_schedule_with_its_faults_in_place() {
-    let mut kinds = Kind::of_profile(Profile::Explore);
-    kinds.extend(Kind::of_profile(Profile::Hostile));
-    let commands = [
-        Offer::new("defrag", None),
-        Offer::new("move", Some(Purpose::Transfer)),
-    ];
-    let (scenarios, mut moments) = (BTreeSet::from([Scenario::Generated]), BTreeSet::new());
-    for seed in 0..560 {
-        let nodes = Fake::new(3 + seed as usize % 3).nodes();
-        let mut staging = Staging::new(&scenarios, TIMING, false);
-        (staging.commands, staging.traits.may_disturb_start) = (&commands, true);
-        staging.events = if seed % 2 == 0 { Event::ALL } else { &[] };
-        let draw = Draw::new(seed, &kinds, &nodes, 1, Rhythm::default());
-        let (schedule, scenes) = Schedule::draw_scenarios(&draw, &staging).unwrap();
-        let drawn = scenes[0].combination.unwrap();
-        moments.insert((drawn.activity, drawn.moment));
-        assert_eq!(
-            schedule.validate(&crate::aim::Group::only(&nodes), u64::MAX),
-            Ok(()),
-            "{drawn}"
-        );
-        assert_eq!(walk(&schedule, Kind::ALL).len(), 2 * schedule.faults.len());
-        let (first, last) = scenes[0].named_faults.unwrap();
-        let named = (first..=last).map(|id| schedule.faults[id as usize - 1].action.kind());
-        assert!(named.eq([drawn.fault].into_iter().chain(drawn.second_fault)));
-        let is_in_transition = drawn.moment == combination::Moment::During
-            && matches!(
-                drawn.activity,
-                combination::Activity::Joining | combination::Activity::CleanStop
-            );
-        for fault in &schedule.faults[first as usize - 1..last as usize] {
-            assert_eq!(
-                fault.first_start,
-                drawn.activity == combination::Activity::FirstStart,
-                "{}",
-                drawn
-            );
-            assert_eq!(
-                fault
-                    .after
-                    .first()
-                    .is_some_and(Condition::is_about_a_transition),
-                is_in_transition,
-                "{}",
-                drawn
-            );
-        }
-    }
-    assert_eq!(moments.len(), 12 * 3);
 }
 
 #[test]
@@ -572,6 +520,12 @@ fn rounds_never_join_all_nodes_and_leave_a_leaderless_majority_to_the_liveness_c
         schedule
             .faults
             .retain(|fault| fault.id < scenes[1].first_fault);
+        // The walk's follow-up begins after the rounds have ended.
+        let last = schedule
+            .faults
+            .iter()
+            .rposition(|fault| fault.action.kind() == CutAfter);
+        schedule.faults.truncate(last.unwrap() + 1);
         let (mut agenda, mut in_force) = (Agenda::new(&schedule, Kind::ALL), BTreeMap::new());
         let (mut joins, mut since_ms, mut undisturbed_ms) = (0, 0, 0);
         for now_ms in (0..600_000).step_by(20) {

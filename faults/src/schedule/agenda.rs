@@ -20,6 +20,7 @@ pub struct Agenda {
     dormant: BTreeMap<u64, Vec<usize>>,
     /// Whether faults that stop nodes are put off.
     spares_nodes: bool,
+    overlaps_changes: bool,
     /// Faults whose conditions are met, with their start times and the nodes whose logs met them.
     due: Vec<(u64, usize, Option<Name>)>,
     open: Vec<Open>,
@@ -98,6 +99,7 @@ impl Agenda {
             waiting: Vec::new(),
             dormant: BTreeMap::new(),
             spares_nodes: false,
+            overlaps_changes: false,
             due: Vec::new(),
             open: Vec::new(),
             checkpoints: Vec::new(),
@@ -308,7 +310,7 @@ impl Agenda {
         BTreeSet::from_iter(waiting.chain(dormant)).into_iter()
     }
 
-    fn update(&mut self, now_ms: u64, observed: &Observed, may_advance: fn(&Planned) -> bool) {
+    fn update(&mut self, now_ms: u64, observed: &Observed, may_advance: impl Fn(&Planned) -> bool) {
         let due = &mut self.due;
         self.waiting.retain_mut(|(index, waiting)| {
             let planned = &self.faults[*index];

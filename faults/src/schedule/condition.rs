@@ -75,7 +75,7 @@ pub enum Condition {
 
 impl Condition {
     /// Returns each condition that meets this one, apart from its time limit.
-    pub(crate) fn alternatives(&self) -> impl Iterator<Item = &Condition> + Clone {
+    pub fn alternatives(&self) -> impl Iterator<Item = &Condition> + Clone {
         let rests = std::iter::successors(Some(self.unlimited()), |rest| match rest {
             Condition::Either(_, others) => Some(others),
             _ => None,
@@ -127,7 +127,7 @@ impl Condition {
     }
 
     /// Returns the fault whose progress through the schedule it waits for, whatever that fault's effect.
-    pub(super) fn turn(&self) -> Option<u64> {
+    pub(crate) fn turn(&self) -> Option<u64> {
         use Condition::{Began, Ended, Joining, Stopping};
         match self {
             Began(id) | Ended(id) | Joining(id) | Stopping(id) => Some(*id),

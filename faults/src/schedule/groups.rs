@@ -9,7 +9,7 @@ use crate::target::Name;
 impl Kind {
     /// Returns whether it goes through the system's own interfaces, which a run has only for its
     /// main group.
-    fn needs_main_group(self) -> bool {
+    pub(crate) fn needs_main_group(self) -> bool {
         self.needs_membership()
             || self.needs_commands()
             || self.needs_versions()

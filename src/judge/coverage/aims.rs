@@ -37,9 +37,8 @@ pub(crate) struct Played {
     pub name: String,
     /// Whether the history shows its aim.
     pub has_reached: bool,
-    /// Whether each fault that its combination or its file names took effect, on the node that was meant.
+    /// Whether each fault that its file names took effect, on the node that was meant.
     pub has_hit: bool,
-    pub took_ms: u64,
 }
 
 impl Aims {
@@ -63,11 +62,6 @@ impl Aims {
         let whole = plan.scenes().is_empty().then_some((None, 0));
         let parts = Vec::from_iter(begun.chain(whole));
 
-        let ends_ns = facts
-            .faults
-            .iter()
-            .filter_map(|fault| Some(fault.heal?.time_ns));
-        let end_ns = ends_ns.max().unwrap_or(0);
         let has_hit = |id| {
             facts.faults.iter().any(|fault| {
                 fault.id == id
@@ -86,21 +80,21 @@ impl Aims {
             aims.scenes.extend(scene.map(|scene| Played {
                 scene,
                 name: plan.name_of(&scene).to_owned(),
-                has_reached: reached.contains(&scene.aim()),
+                has_reached: reached.contains(&scene.scenario.aim()),
                 has_hit:
                     (scene.named_faults).is_none_or(|(first, last)| (first..=last).all(has_hit)),
-                took_ms: to_ns.min(end_ns).saturating_sub(from_ns) / 1_000_000,
             }));
             for state in reached {
                 *aims.states.entry(state).or_default() += 1;
             }
         }
         for lack in definition.iter().flat_map(|it| Lack::all_of(it)) {
-            for aim in aims
-                .scenes
-                .iter()
-                .flat_map(|played| [played.scene.aim(), played.scene.first_state()])
-            {
+            for aim in aims.scenes.iter().flat_map(|played| {
+                [
+                    played.scene.scenario.aim(),
+                    played.scene.scenario.first_state(),
+                ]
+            }) {
                 if lack.states.contains(&aim) && !aims.states.contains_key(&aim) {
                     aims.unshown.insert(aim, lack.field.to_owned());
                 }
@@ -116,7 +110,7 @@ impl Aims {
             .iter()
             .filter(|played| !played.has_reached || !played.has_hit);
         let mut parts = Vec::from_iter(missed.map(|played| {
-            let (scenario, aim) = (&played.name, played.scene.aim());
+            let (scenario, aim) = (&played.name, played.scene.scenario.aim());
             match self.unshown.get(&aim) {
                 _ if played.has_reached => {
                     format!("a fault of {scenario} had no effect on its target")

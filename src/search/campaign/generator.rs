@@ -6,36 +6,40 @@ mod kinds;
 mod large_values;
 mod leaks;
 mod simple;
+mod staging;
 mod strategies;
-mod variation;
+mod stride;
 mod walks;
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use faults::kinds::Kind;
-use faults::scenario::{PATIENCE_MAX, Scenario, ScenarioFile, State};
+use faults::scenario::{PATIENCE_MAX, Scenario, ScenarioFile, Scene, State};
 use faults::schedule::Schedule;
 use faults::{Profile, Timing};
 
 use super::bags::ShuffleBags;
-use super::scheduler::{Strategy, StrideScheduler};
 use super::untried::THIN_PERCENT;
 use super::{Doubt, Omission, Untried, measure, settings};
 use crate::plan::format::Plan;
 use crate::plan::options::PlanArgs;
 use crate::plan::scenarios::{NOMINAL_ELECTION_MS, NoScenarios};
 use crate::plan::{self, PlanError, scenario_files, scenarios};
+use crate::search::load::Demand;
 use crate::search::run_summary::RunSummary;
 use crate::search::signature::Signature;
 use coverage::Coverage;
 use faults::target::DiskModel;
-use variation::{crashes_a_node, redrawn};
+use staging::crashes_a_node;
+use strategies::STRATEGIES;
+use stride::Stride;
 pub(super) use walks::Unasked;
 
-/// The length of a short run in election timeouts, clamped to `SHORT_MS`.
-const SHORT_ELECTIONS: u64 = 30;
+/// The bounds of the length of a short run.
 const SHORT_MS: (u64, u64) = (6_000, 30_000);
+/// The estimated processor time of a usual run.
+const USUAL_RUN_S: f64 = 1.0;
 
 /// Varies the plan between runs, using earlier observations of the system and the machine.
 #[derive(Debug)]
@@ -45,7 +49,11 @@ pub(crate) struct PlanGenerator {
     run_time_ms: Option<u64>,
     sizes: Vec<usize>,
     bags: ShuffleBags,
-    scheduler: StrideScheduler,
+    /// The processor time of each of [`STRATEGIES`], and the scenes of each script.
+    strategies: Stride<usize>,
+    scripts: Stride<Scenario>,
+    /// The strategy of each run under way and its share, by the run's seed.
+    under_way: BTreeMap<u64, (usize, f64)>,
     /// Empty if the campaign has no scenarios.
     wanted: BTreeSet<Scenario>,
     files: Vec<ScenarioFile>,
@@ -77,6 +85,8 @@ pub(crate) struct Drawn {
     pub plan: Plan,
     pub omissions: BTreeSet<Omission>,
     pub purpose: Purpose,
+    /// The time that the campaign has left for it.
+    pub left_ms: u64,
 }
 
 /// Why a campaign makes a run.
@@ -202,7 +212,9 @@ impl PlanGenerator {
             typed: typed.clone(),
             run_time_ms,
             sizes,
-            scheduler: StrideScheduler::default(),
+            strategies: Stride::default(),
+            scripts: Stride::default(),
+            under_way: BTreeMap::new(),
             files: sources.into_iter().map(|source| source.file).collect(),
             coverage: Coverage::default(),
             images: images::Images::default(),
@@ -322,70 +334,66 @@ impl PlanGenerator {
             .omissions
             .iter()
             .filter(|(_, percent)| self.bags.stream.chance(*percent, 100));
-        let mut omissions = BTreeSet::from_iter(dealt.map(|(omission, _)| omission.clone()));
-        let (mut plan, purpose) = match self.next_simple_plan(seed, left_ms)? {
-            Some(plan) => (plan, Purpose::Simple),
-            None => self.search_plan(seed, left_ms, &omissions)?,
+        let mut drawn = Drawn {
+            omissions: dealt.map(|(omission, _)| omission.clone()).collect(),
+            left_ms,
+            ..Drawn::default()
         };
-        omissions.retain(|omission| {
-            let mut kinds = plan.faults.kinds.keys();
+        match self.next_simple_plan(seed, left_ms)? {
+            Some(plan) => (drawn.plan, drawn.purpose) = (plan, Purpose::Simple),
+            None => self.search(seed, &mut drawn)?,
+        }
+        drawn.omissions.retain(|omission| {
+            let mut kinds = drawn.plan.faults.kinds.keys();
             !matches!(omission, Omission::Faults(stage) if kinds.any(|kind| stage.comes_with(*kind)))
         });
-        omissions
+        drawn
+            .omissions
             .iter()
-            .for_each(|omission| omission.relax(&mut plan));
-        Ok(Drawn {
-            plan,
-            omissions,
-            purpose,
-        })
+            .for_each(|omission| omission.relax(&mut drawn.plan));
+        Ok(drawn)
     }
 
-    fn search_plan(
-        &mut self,
-        seed: u64,
-        left_ms: u64,
-        omissions: &BTreeSet<Omission>,
-    ) -> Result<(Plan, Purpose), PlanError> {
-        let mut plan = Plan {
+    /// Draws a plan by the strategy that is most due.
+    fn search(&mut self, seed: u64, drawn: &mut Drawn) -> Result<(), PlanError> {
+        drawn.plan = Plan {
             seed,
             ..self.base.clone()
         };
-        self.vary_size(&mut plan);
-        self.avoid_kinds(&mut plan, omissions);
-        let mut ranked = self.rank(&plan, left_ms);
-        let strategy = ranked[0];
-        let unasked = match strategy {
-            Strategy::Scenario(Scenario::Walk) => self.vary_walk(&mut plan, left_ms, omissions),
-            _ => None,
-        };
-        if strategy == Strategy::Images {
-            ranked = self.recorded_strategies(&mut plan, ranked)?;
-        }
-        match (ranked[0] == Strategy::Rare)
-            .then(|| self.coverage.rare.due(left_ms))
-            .flatten()
-        {
-            Some(rare) => plan = redrawn(rare, seed),
-            None => self.vary(&mut plan, &ranked, left_ms)?,
-        }
-        if strategy == Strategy::Images {
-            self.add_images(&mut plan, left_ms);
-        }
+        self.vary_size(&mut drawn.plan);
+        self.avoid_kinds(&mut drawn.plan, &drawn.omissions);
+        let shares = STRATEGIES
+            .iter()
+            .map(|strategy| (strategy.share)(self, &drawn.plan, drawn.left_ms));
+        let mut shares = Vec::from_iter(shares.enumerate());
+        self.strategies.rank(&mut shares, USUAL_RUN_S);
+        let due = shares[0];
+        (STRATEGIES[due.0].draw)(self, drawn)?;
+        let plan = &mut drawn.plan;
         plan.validate()?;
-        plan::draw(&mut plan)?;
+        plan::draw(plan)?;
         // The crash points of a scenario file stay as the user wrote them.
         if (plan.faults.scenarios.as_ref()).is_none_or(|drawn| drawn.files.is_empty()) {
             plan.draw_reorderings();
         }
-        self.scheduler.book(strategy, &plan);
-        self.coverage.note_drawn(&plan);
+        // The run may be another shard's, and others are drawn before it ends.
+        self.strategies
+            .charge(due, processor_s(plan, planned_ms(plan)));
+        self.under_way.insert(seed, due);
+        self.charge_scenes(plan.scenes(), 1.0);
+        self.coverage.note_drawn(plan);
         // A scenario file may have brought the first fault of disks.
         plan.disk_faults |= plan.faults.kinds.keys().any(|kind| kind.needs_disk());
-        self.drop_unused_disks(&mut plan);
+        self.drop_unused_disks(plan);
         self.has_ordered_disks |= plan.disk_faults && plan.disk != DiskModel::Strict;
-        plan.validate()?;
-        Ok((plan, unasked.map_or(Purpose::Search, Purpose::Trying)))
+        plan.validate()
+    }
+
+    fn charge_scenes(&mut self, scenes: &[Scene], turns: f64) {
+        for scene in scenes {
+            self.scripts
+                .charge(self.share_of_script(scene.scenario), turns);
+        }
     }
 
     /// Returns the scenarios that the user named.
@@ -445,21 +453,23 @@ impl PlanGenerator {
             self.coverage.rare.learn(&run.inside, plan);
         }
         self.coverage.learn_states(run, plan);
-        let took_ms = match run.is_valid() {
-            true => Vec::from_iter(
-                run.played
-                    .iter()
-                    .map(|played| (played.scene, played.took_ms)),
-            ),
-            // The scenes that never began get their time back. The others keep their planned time,
-            // and the first always does, so that a failure does not earn a scenario more turns.
-            false => {
-                let unplayed = plan.scenes().iter().skip(run.played.len().max(1));
-                unplayed.map(|scene| (*scene, 0)).collect()
-            }
-        };
-        self.scheduler
-            .settle(plan, took_ms.into_iter(), run.images.is_some());
+        // The first scene always counts, so that a failure does not earn a scenario more turns.
+        self.charge_scenes(
+            plan.scenes()
+                .get(run.played.len().max(1)..)
+                .unwrap_or_default(),
+            -1.0,
+        );
+        if let Some(strategy) = self
+            .under_way
+            .remove(&plan.seed)
+            .filter(|_| run.elapsed_ms > 0)
+        {
+            (self.strategies).charge(
+                strategy,
+                processor_s(plan, run.elapsed_ms) - processor_s(plan, planned_ms(plan)),
+            );
+        }
     }
 
     /// Returns whether scenarios are wanted, and the election timeout is still to be measured.
@@ -509,6 +519,15 @@ impl PlanGenerator {
             plan.drop_unused_disks();
         }
     }
+}
+
+/// Estimates the processor time of a run of this length. That limits how many runs go side by side.
+fn processor_s(plan: &Plan, elapsed_ms: u64) -> f64 {
+    Demand::of(plan).processors() * elapsed_ms as f64 / 1e3
+}
+
+fn planned_ms(plan: &Plan) -> u64 {
+    plan.duration_ms + plan.images.as_ref().map_or(0, |images| images.time_ms)
 }
 
 /// Says what a campaign goes without, given whether it still has walks.

@@ -32,16 +32,23 @@ impl Rare {
     /// Returns a plan that reached the rarest assertion and fits into `left_ms`. A plan that keeps
     /// missing it so makes way for others.
     pub(crate) fn due(&mut self, left_ms: u64) -> Option<&Plan> {
-        let (turns, plan) = self.rarest(left_ms)?;
+        let runs = self.runs;
+        let rare = self
+            .turns
+            .values_mut()
+            .filter(|it| is_due(it, runs, left_ms));
+        let (turns, plan) = rare.min_by_key(|it| it.0)?;
         *turns += 1;
         Some(plan)
     }
 
-    pub(crate) fn rarest(&mut self, left_ms: u64) -> Option<&mut (u64, Arc<Plan>)> {
-        let rare = (self.turns.values_mut())
-            .filter(|it| it.0 * RARE_ONE_IN <= self.runs && it.1.duration_ms <= left_ms);
-        rare.min_by_key(|it| it.0)
+    pub(crate) fn has_due(&self, left_ms: u64) -> bool {
+        self.turns.values().any(|it| is_due(it, self.runs, left_ms))
     }
+}
+
+fn is_due((turns, plan): &(u64, Arc<Plan>), runs: u64, left_ms: u64) -> bool {
+    turns * RARE_ONE_IN <= runs && plan.duration_ms <= left_ms
 }
 
 #[cfg(test)]

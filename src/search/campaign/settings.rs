@@ -15,13 +15,14 @@ use crate::plan::options::PlanArgs;
 /// Operations per election timeout; 0 is unlimited. Some bugs need a busy cluster. Others need an
 /// idle one, where no later write repairs or hides the damage.
 /// A busy run takes the processor time of many others, so few are.
-const RATES: [u64; 10] = [4, 10, 10, 20, 30, 30, 60, 60, 150, 0];
+const RATES: [u64; 12] = [4, 4, 6, 6, 10, 10, 10, 20, 20, 30, 60, 0];
 /// A run that is after snapshots or the log has at least this many operations in an election timeout.
 /// Scenarios mostly wait for timeouts, so more writes would mostly take the processor from other runs.
-const WRITES_PER_ELECTION: u64 = 30;
+const WRITES_PER_ELECTION: u64 = 15;
 /// The bounds of that least rate, and the highest rate of such a run, in operations a second.
 const LEAST_WRITING_RATES: (u64, u64) = (40, 150);
 const WRITING_RATE_MAX: u64 = 1_000;
+const WALK_WRITING_RATES: (u64, u64) = (15, 120);
 /// The largest value is a little above 1 MiB, the most common limit of a batch or a message.
 const LARGE_VALUE_BYTES: [u64; 6] = [0, 0, 0, 0, 0, 1_280 << 10];
 /// Each client program is a process, often of an interpreter. More would starve the nodes.
@@ -57,6 +58,38 @@ impl Needs {
         self.load == Load::Snapshots && self.lag_writes >= Some(COSTLY_LAG_WRITES)
     }
 
+    /// Tracks mostly wait, so a walk gets just the operations that they need, and the processor carries many walks.
+    fn cards_of_walk(self, any: Cards) -> Cards {
+        let per_s = |operations: u64| operations * 1_000 / self.election_ms.clamp(100, 500);
+        // A snapshot every few election timeouts.
+        let writing = |elections: u64| {
+            let needed = self
+                .snapshot_writes
+                .unwrap_or(u64::MAX)
+                .saturating_mul(1_400)
+                / elections
+                / self.election_ms;
+            needed.clamp(WALK_WRITING_RATES.0, WALK_WRITING_RATES.1)
+        };
+        let timeouts_ms = match self.election_ms {
+            ..=300 => &[250, 400, 700][..],
+            _ => any.timeouts_ms,
+        };
+        let (rates, keys, read_percent): (_, &[u64], &[Option<u64>]) = match self.load {
+            Load::Writes => ([2, 4, 8].map(writing), &[5, 20], &[Some(15), Some(30)]),
+            Load::Reads => ([6, 8, 12].map(per_s), &[1, 3], &[None, Some(75)]),
+            _ => ([3, 5, 8].map(per_s), &[3, 10], &[None, Some(30)]),
+        };
+        Cards {
+            rates: rates.into(),
+            timeouts_ms,
+            clients: &[5, 10],
+            keys,
+            read_percent,
+            ..any
+        }
+    }
+
     fn cards(self) -> Cards {
         let per_s = |rate: &u64| (rate * 1_000).div_ceil(self.election_ms.clamp(100, 2_000));
         let any = Cards {
@@ -68,19 +101,14 @@ impl Needs {
             value_bytes: &[0, 0, 100, 1_500],
         };
         let least = per_s(&WRITES_PER_ELECTION).clamp(LEAST_WRITING_RATES.0, LEAST_WRITING_RATES.1);
-        let most = match self.is_walk {
-            // It is long, and a few busy ones would take all the time of walks.
-            true => 2 * least,
-            false => WRITING_RATE_MAX,
-        };
         // Two snapshots' worth of writes in two election timeouts.
         let writing = self
             .snapshot_writes
             .map(|it| it.saturating_mul(1_200) / self.election_ms);
         let needed_or_any = |needed: Option<u64>| match needed {
-            Some(rate) => vec![rate.clamp(least, most)],
+            Some(rate) => vec![rate.clamp(least, WRITING_RATE_MAX)],
             // Snapshots may take few writes or never come, and the highest rate costs as much as five runs.
-            None => vec![least, 2 * least, most],
+            None => vec![least, 2 * least, WRITING_RATE_MAX],
         };
         // Clients soon give up on a node that is away, or all of them would wait for it.
         let writes = |rates| Cards {
@@ -92,8 +120,9 @@ impl Needs {
             value_bytes: any.value_bytes,
         };
         match self.load {
+            _ if self.is_walk => self.cards_of_walk(any),
             Load::Reads => Cards {
-                rates: [30, 60, 60, 150].iter().map(per_s).collect(),
+                rates: [20, 20, 30, 60].iter().map(per_s).collect(),
                 clients: &[20, 40],
                 keys: &[1, 3],
                 read_percent: &[None, Some(75)],
@@ -189,26 +218,39 @@ pub(super) fn vary_options(
     }
 }
 
-/// Chooses the interval of snapshots that the load needs from `[vary]`, unless the user typed one.
-pub(super) fn space_snapshots(
+/// Chooses the intervals that a run needs among those of `[vary]`, unless the user typed them.
+pub(super) fn fit_intervals(
     plan: &mut Plan,
-    load: Load,
+    (load, is_walk): (Load, bool),
     definition: &Definition,
     typed: &BTreeMap<String, String>,
 ) {
-    if let Some(Setting::Option { option, .. }) = &definition.timing.snapshot_writes
-        && !typed.contains_key(option)
-        && let Some(drawn) = plan.system.options.get_mut(option)
-    {
-        let listed = definition.vary.options.get(option).into_iter().flatten();
-        let intervals = listed.filter_map(|it| it.parse::<u64>().ok().filter(|it| *it > 0));
-        let needed = match load {
-            Load::Writes | Load::Snapshots => intervals.min(),
-            Load::Log => intervals.max(),
-            _ => None,
-        };
-        if let Some(needed) = needed {
-            *drawn = needed.to_string();
+    type Choice = Option<fn(u64, u64) -> u64>;
+    let snapshots: Choice = match load {
+        Load::Log => Some(u64::max),
+        Load::Writes | Load::Snapshots => Some(u64::min),
+        _ => is_walk.then_some(u64::min),
+    };
+    let (timing, trailing) = (&definition.timing, &definition.snapshots.trailing_writes);
+    let needs: [(_, Choice, u64); 3] = [
+        (&timing.election_ms, is_walk.then_some(u64::min), 1),
+        (&timing.snapshot_writes, snapshots, 1),
+        (
+            trailing,
+            snapshots.filter(|_| is_walk && load == Load::Writes),
+            0,
+        ),
+    ];
+    for (setting, choice, least) in needs {
+        if let (Some(Setting::Option { option, .. }), Some(choice)) = (setting, choice)
+            && !typed.contains_key(option)
+            && let Some(drawn) = plan.system.options.get_mut(option)
+        {
+            let listed = definition.vary.options.get(option).into_iter().flatten();
+            let values = listed.filter_map(|it| it.parse().ok().filter(|it| *it >= least));
+            if let Some(needed) = values.reduce(choice) {
+                *drawn = needed.to_string();
+            }
         }
     }
 }
@@ -227,7 +269,7 @@ pub(super) fn vary_load(
         cards.rates = cards.rates.into_iter().map(frugal_rate).collect();
     }
     // Each load has its own bags.
-    let bag = |setting: &str| format!("{setting} of {}", needs.load);
+    let bag = |setting: &str| format!("{setting} of {} {}", needs.load, needs.is_walk);
     bags.vary(
         &bag("rate"),
         &typed.rate,

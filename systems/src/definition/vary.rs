@@ -37,7 +37,7 @@ pub struct Times {
 pub struct Snapshots {
     /// How many writes from before its last snapshot a node keeps in its log.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) trailing_writes: Option<Setting>,
+    pub trailing_writes: Option<Setting>,
     /// Whether a node keeps those writes only in memory. Scenarios then force a snapshot transfer by a restart, which is quicker.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub restart_drops_trailing: bool,

@@ -20,11 +20,9 @@ pub(crate) struct About {
     pub weights: &'static [(Profile, u32)],
 }
 
-/// Whether walks draw a kind, and how often compared with the others. Its `draw` says with which parameters.
+/// Whether walks draw a kind, and how often compared with the others of its track. Its `draw` says with which parameters.
 pub(crate) enum InWalks {
-    Step(u32),
-    /// The cluster stays available, so a whole walk can also be played under it.
-    StepOrBackground(u32),
+    Weight(u32),
     /// Says why a correct system need not survive it. A walk has it only if it is asked for.
     LeftOut(&'static str),
 }
@@ -177,7 +175,7 @@ impl Kind {
     /// Returns how often walks draw it, compared with other kinds.
     pub fn weight_in_walks(self) -> u32 {
         match self.about().in_walks {
-            InWalks::Step(weight) | InWalks::StepOrBackground(weight) => weight,
+            InWalks::Weight(weight) => weight,
             InWalks::LeftOut(_) => 1,
         }
     }
@@ -206,12 +204,6 @@ impl Kind {
     /// Returns whether its healing changes the members or restarts running nodes, which takes long.
     pub(crate) fn heals_by_change(self) -> bool {
         self.needs_membership() || self.needs_versions() || self == Kind::RestoreData
-    }
-
-    /// Returns whether it can be healed while a step of the other kind waits. Two changes at once
-    /// could take a majority away, or empty a node that still counts.
-    pub(crate) fn heals_beside(self, other: Kind) -> bool {
-        !self.heals_by_change() || other.needs_commands()
     }
 
     /// Returns whether a correct node may exit under this fault. A node should exit if it cannot
@@ -278,9 +270,10 @@ impl Kind {
         matches!(self.about().needs, Needs::Disks)
     }
 
-    /// Returns whether the fault is a failpoint or a rule on disks, which fire when a node meets them.
+    /// Returns whether the fault is a failpoint, a breakpoint or a rule on disks, which fire when a node meets them.
     pub(crate) fn fires(self) -> bool {
         self.needs_failpoints()
+            || self.needs_threads()
             || self.needs_disk() && !self.silences_nodes() && !self.damage_lasts()
     }
 
@@ -290,7 +283,7 @@ impl Kind {
         matches!(self.about().needs, Needs::Failpoints)
     }
 
-    /// Returns whether only a deterministic run can have the fault.
+    /// Returns whether the fault holds single threads.
     pub fn needs_threads(self) -> bool {
         matches!(self.about().needs, Needs::Threads)
     }

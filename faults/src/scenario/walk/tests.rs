@@ -2,9 +2,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::aim::{Group, Role};
 use crate::kinds::{Action, Kill, Kind, Profile};
-use crate::scenario::{Scenario, Staging, Timing};
-use crate::schedule::{Agenda, Condition, Draw, Event, Next, Observed, Planned, Rhythm, Schedule};
-use crate::target::Name;
+use crate::scenario::{Offer, Scenario, Staging, Timing};
+use crate::schedule::{Agenda, Draw, Event, Next, Observed, Planned, Rhythm, Schedule};
+use crate::target::{Census, FileAccess, FileOperation, Name, Purpose};
 
 const TIMING: Timing = Timing {
     election_ms: 200,
@@ -16,18 +16,41 @@ fn names(names: &str) -> Vec<Name> {
     names.split(' ').map(Name::from).collect()
 }
 
-/// Returns the first walk of a run.
-fn drawn(seed: u64, kinds: &BTreeMap<Kind, u32>, groups: &[Group]) -> Schedule {
+/// Returns the first scene of a run. The seed also decides what the system offers.
+fn scene(
+    scenario: Scenario,
+    seed: u64,
+    kinds: &BTreeMap<Kind, u32>,
+    groups: &[Group],
+    rejoins_empty: bool,
+) -> Schedule {
     let mut draw = Draw::new(seed, kinds, &groups[0].nodes, 8_000, Rhythm::default());
     draw.groups = groups;
-    let scenarios = BTreeSet::from([Scenario::Walk]);
+    let scenarios = BTreeSet::from([scenario]);
+    let commands = [
+        Offer::new("defrag", None),
+        Offer::new("move", Some(Purpose::Transfer)),
+    ];
+    let census = Census::from([
+        (FileAccess::new(FileOperation::Fsync, "log"), 900),
+        (FileAccess::new(FileOperation::Rename, "snap/#"), 2),
+    ]);
     let mut staging = Staging::new(&scenarios, TIMING, false);
-    staging.events = Event::ALL;
+    (staging.commands, staging.census) = (&commands, &census);
+    staging.events = if seed % 7 < 5 { Event::ALL } else { &[] };
+    (
+        staging.traits.may_disturb_start,
+        staging.traits.rejoins_empty,
+    ) = (kinds.len() > 9 && groups.len() == 1, rejoins_empty);
     let (mut schedule, scenes) = Schedule::draw_scenarios(&draw, &staging).unwrap();
     let end = scenes.get(1).map_or(u64::MAX, |next| next.first_fault);
     schedule.faults.retain(|fault| fault.id < end);
     schedule.complete(seed, groups);
     schedule
+}
+
+fn drawn(seed: u64, kinds: &BTreeMap<Kind, u32>, groups: &[Group]) -> Schedule {
+    scene(Scenario::Walk, seed, kinds, groups, false)
 }
 
 /// Plays a schedule on a cluster that writes while `serves` says so, given the faults in force. Returns
@@ -58,8 +81,14 @@ fn a_walk_is_a_valid_schedule_of_the_given_kinds_on_any_cluster() {
         let groups = Group::only(&names("a b c d e f")[..=seed as usize % 6]);
         let mut own = kinds.clone();
         own.retain(|kind, _| !(*kind as u64 + seed).is_multiple_of(7));
-        let schedule = drawn(seed, &own, &groups);
+        let scenario = if seed % 5 == 0 && Scenario::Generated.fits(&own, groups[0].nodes.len()) {
+            Scenario::Generated
+        } else {
+            Scenario::Walk
+        };
+        let schedule = scene(scenario, seed, &own, &groups, seed % 11 < 4);
         assert_eq!(schedule.validate(&groups, u64::MAX), Ok(()), "seed {seed}");
+        assert!(!schedule.faults.is_empty(), "seed {seed}");
         for fault in &schedule.faults {
             assert!(
                 own.contains_key(&fault.action.kind()),
@@ -98,30 +127,28 @@ fn a_walk_hits_every_group() {
 }
 
 #[test]
-fn faults_overlap_and_end_once_the_cluster_has_stalled() {
-    // Without partitions, every fault is a plain step.
+fn tracks_overlap_and_leave_a_stalled_cluster_alone_for_the_liveness_limit() {
+    let kinds = [Kind::Delay, Kind::Kill, Kind::Partition, Kind::SlowFsync];
     let (kinds, groups) = (
-        BTreeMap::from([(Kind::Delay, 1)]),
+        BTreeMap::from(kinds.map(|kind| (kind, 1))),
         Group::only(&names("a b c")),
     );
-    let (mut most, mut shortened) = (0, 0);
-    for seed in 0..30 {
+    let (mut dense, mut judged) = (0, 0);
+    for seed in 0..20 {
         let schedule = drawn(seed, &kinds, &groups);
-        let Some(&Condition::Stalled(stall_ms)) = schedule.faults[0].until[0].alternatives().last()
-        else {
-            panic!("seed {seed}")
-        };
-        let longest_ms = |counts: &[usize]| {
-            let stretches = counts.split(|count| *count == 0);
-            10 * stretches.map(<[_]>::len).max().unwrap() as u64
-        };
-        let unharmed = play(&schedule, |_| true);
-        let fragile = play(&schedule, BTreeSet::is_empty);
-        assert!(longest_ms(&fragile) <= stall_ms + 20, "seed {seed}");
-        shortened += u64::from(longest_ms(&unharmed) > stall_ms + 20);
-        most = most.max(unharmed.into_iter().max().unwrap());
+        dense += u64::from(play(&schedule, |_| true).into_iter().max() >= Some(3));
+        let mut steps = 0..;
+        let counts = play(&schedule, |_| steps.next() < Some(100));
+        let calm_ms = 10
+            * counts
+                .split(|count| *count > 0)
+                .map(<[_]>::len)
+                .max()
+                .unwrap() as u64;
+        judged += u64::from(calm_ms > crate::liveness::limit_ms(TIMING.election_ms, 3));
     }
-    assert!(most >= 5 && shortened >= 5, "{most} {shortened}");
+    // Some walks stop the clients, and cannot tell a stall.
+    assert!(dense >= 12 && judged >= 17, "{dense} {judged}");
 }
 
 #[test]
@@ -144,26 +171,53 @@ fn many_kills_meet_a_single_node_that_has_served_again() {
 }
 
 #[test]
-fn changes_of_members_never_overlap() {
-    let kinds = BTreeMap::from(
-        [
-            Kind::MemberChange,
-            Kind::Replace,
-            Kind::Kill,
-            Kind::Partition,
-        ]
-        .map(|kind| (kind, 1)),
-    );
-    for seed in 0..60 {
-        let schedule = drawn(seed, &kinds, &Group::only(&names("a b c")));
+fn changes_of_members_go_down_to_one_voter_but_none_overlaps_one_that_empties_a_node() {
+    let kinds = [
+        Kind::MemberChange,
+        Kind::Replace,
+        Kind::Kill,
+        Kind::Partition,
+    ];
+    let (kinds, mut most) = (BTreeMap::from(kinds.map(|kind| (kind, 1))), 0);
+    for (seed, rejoins_empty) in (0..80).map(|seed| (seed, seed % 4 == 0)) {
+        let schedule = scene(
+            Scenario::Walk,
+            seed,
+            &kinds,
+            &Group::only(&names("a b c")),
+            rejoins_empty,
+        );
         play(&schedule, |in_force| {
-            let changes = in_force
-                .iter()
-                .filter(|fault| schedule.faults[**fault].action.kind().needs_membership());
-            assert!(changes.count() <= 1, "seed {seed}");
+            let faults = in_force.iter().map(|fault| &schedule.faults[*fault]);
+            let changes =
+                Vec::from_iter(faults.filter(|fault| fault.action.kind().needs_membership()));
+            let empties =
+                rejoins_empty || changes.iter().any(|it| it.action.kind() == Kind::Replace);
+            assert!(changes.len() <= if empties { 1 } else { 2 }, "seed {seed}");
+            most = most.max(changes.len());
             true
         });
     }
+    assert_eq!(most, 2);
+}
+
+#[test]
+fn errors_hit_a_rare_file_operation_as_often_as_a_frequent_one() {
+    let (kinds, groups) = (
+        BTreeMap::from([(Kind::IoError, 1), (Kind::Kill, 1)]),
+        Group::only(&names("a b c")),
+    );
+    let mut counts = BTreeMap::<FileOperation, u64>::new();
+    for fault in (0..200).flat_map(|seed| drawn(seed, &kinds, &groups).faults) {
+        if let Action::IoError(error) = fault.action {
+            *counts.entry(error.operation).or_default() += 1;
+        }
+    }
+    assert_eq!(counts.len(), FileOperation::ALL.len(), "{counts:?}");
+    assert!(
+        3 * counts[&FileOperation::Rename] > 2 * counts[&FileOperation::Fsync],
+        "{counts:?}"
+    );
 }
 
 #[test]

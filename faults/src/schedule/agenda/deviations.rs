@@ -1,5 +1,5 @@
-//! Where a run leaves the plain order of its agenda: it heals faults while a step still waits,
-//! begins those that aim at a join or a clean stop, and holds drawn faults back while nodes start.
+//! Where a run leaves the plain order of its agenda: it heals and begins faults while a step still waits,
+//! and holds drawn faults back while nodes start.
 
 use std::collections::BTreeSet;
 
@@ -36,6 +36,25 @@ impl Agenda {
         self.progress.in_transition.extend(faults);
     }
 
+    /// Lets changes of members overlap. That is safe only where a removed node returns with its data.
+    pub fn overlap_changes(&mut self, may_overlap: bool) {
+        self.overlaps_changes = may_overlap;
+    }
+
+    fn busy(&self, unfinished: &[Next]) -> Busy {
+        let kind = |step: &Next| Some(self.faults[step.fault()?].action.kind());
+        let is_removal = |step: &Next| {
+            matches!(step, Next::Inject(_)) && kind(step).is_some_and(Kind::needs_membership)
+        };
+        Busy {
+            kinds: unfinished.iter().filter_map(kind).collect(),
+            are_removals: unfinished
+                .iter()
+                .all(|step| is_removal(step) || kind(step).is_some_and(|it| !it.heals_by_change())),
+            overlaps_changes: self.overlaps_changes,
+        }
+    }
+
     /// Returns whether a step may become due while these wait.
     pub fn has_steps_beside(&self, unfinished: &[Next]) -> bool {
         let is_busy = |open: &Open| {
@@ -45,8 +64,8 @@ impl Agenda {
         };
         let waiting = self.waiting.iter().map(|(index, _)| index);
         let mut coming = waiting.chain(self.due.iter().map(|(_, index, _)| index));
-        !self.open.iter().all(is_busy)
-            || coming.any(|index| aims_at_transition(&self.faults[*index]))
+        let busy = self.busy(unfinished);
+        !self.open.iter().all(is_busy) || coming.any(|index| busy.lets_begin(&self.faults[*index]))
     }
 
     /// Returns a step to take now, although these have not ended.
@@ -64,12 +83,14 @@ impl Agenda {
             let planned = &self.faults[open.index];
             open.update(&planned.until, observed.for_fault(planned), &self.progress);
         }
-        self.update(now_ms, observed, aims_at_transition);
+        let others = self.busy(unfinished);
+        self.update(now_ms, observed, |planned| others.lets_begin(planned));
         self.set_taken(unfinished, true);
         let kind = |index: usize| self.faults[index].action.kind();
         let can_heal = |index: usize| {
             self.kinds.contains(&kind(index))
-                && (busy.iter()).all(|busy| *busy != index && kind(index).heals_beside(kind(*busy)))
+                && !busy.contains(&index)
+                && others.lets_heal(kind(index))
         };
         let ends = (self.open.iter()).map(|open| match can_heal(open.index) {
             true => open.ends_ms,
@@ -80,7 +101,7 @@ impl Agenda {
         }
         let place = self.due.iter().position(|(at_ms, index, _)| {
             let is_available = self.kinds.contains(&kind(*index));
-            *at_ms <= now_ms && is_available && aims_at_transition(&self.faults[*index])
+            *at_ms <= now_ms && is_available && others.lets_begin(&self.faults[*index])
         })?;
         Some(self.begin(place, now_ms, observed))
     }
@@ -138,10 +159,45 @@ impl Agenda {
     }
 }
 
-/// Returns whether a fault may begin while a node joins or stops. A second change of members must not.
-fn aims_at_transition(planned: &Planned) -> bool {
-    planned.after.iter().any(Condition::is_about_a_transition)
-        && !planned.action.kind().heals_by_change()
+/// The steps that wait for the system.
+struct Busy {
+    kinds: Vec<Kind>,
+    /// Whether those that change members only ask for a removal. No node is emptied or joins meanwhile.
+    are_removals: bool,
+    overlaps_changes: bool,
+}
+
+impl Busy {
+    /// Returns whether a step of this kind only sends requests, which a correct system must carry out safely or refuse.
+    /// The others empty or restart nodes, and two at once could take a majority away, or empty a node that still counts.
+    fn is_request(&self, kind: Kind) -> bool {
+        !kind.heals_by_change() || kind == Kind::MemberChange && self.overlaps_changes
+    }
+
+    fn are_requests(&self) -> bool {
+        self.kinds.iter().all(|kind| self.is_request(*kind))
+    }
+
+    fn lets_heal(&self, kind: Kind) -> bool {
+        !kind.heals_by_change()
+            || self.kinds.iter().all(|busy| busy.needs_commands())
+            || self.is_request(kind) && self.are_requests()
+    }
+
+    /// A fault with a fixed time keeps its turn. A node that joins may have to ask the others while it starts, so only
+    /// the faults that aim at that begin meanwhile.
+    fn lets_begin(&self, planned: &Planned) -> bool {
+        let kind = planned.action.kind();
+        let may_begin = match self.are_requests() {
+            true => self.is_request(kind),
+            false if self.are_removals => !kind.heals_by_change(),
+            false => {
+                !kind.heals_by_change()
+                    && planned.after.iter().any(Condition::is_about_a_transition)
+            }
+        };
+        may_begin && !planned.after.is_empty()
+    }
 }
 
 #[cfg(test)]
@@ -211,6 +267,34 @@ mod tests {
                 agenda.next_beside(&steps[1..], *now_ms, &none) == Some(Next::Inject(1))
             });
             assert_eq!(begun_ms, expected);
+        }
+    }
+
+    #[test]
+    fn a_step_of_another_track_begins_while_only_requests_are_unanswered() {
+        let (kill, command) = (
+            Action::Kill(Kill::default()),
+            Action::Command(Command::default()),
+        );
+        let change = Action::MemberChange(MemberChange::default());
+        let replace = Action::Replace(Replace::default());
+        for (waiting, next, readmits, begins) in [
+            (&command, &kill, false, true),
+            (&change, &kill, true, true),
+            (&change, &change, true, true),
+            (&change, &change, false, false),
+            (&change, &replace, true, false),
+            (&replace, &change, true, false),
+            (&replace, &kill, true, true),
+        ] {
+            let mut schedule = schedule([(0, 900, waiting.clone()), (0, 10, next.clone())]);
+            schedule.faults[1].after = vec![Condition::Time(5)];
+            let (mut agenda, none) = (Agenda::new(&schedule, Kind::ALL), Observed::default());
+            agenda.overlap_changes(readmits);
+            let steps = [agenda.next(0, &none)];
+            let has_begun = (0..100)
+                .any(|now_ms| agenda.next_beside(&steps, now_ms, &none) == Some(Next::Inject(1)));
+            assert_eq!(has_begun, begins, "{waiting:?} {next:?} {readmits}");
         }
     }
 

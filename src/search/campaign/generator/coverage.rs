@@ -6,11 +6,10 @@ use std::collections::BTreeSet;
 use checkers::Verdict;
 use faults::Profile;
 use faults::kinds::Kind;
-use faults::scenario::Scenario;
-use seeds::Stream;
+use faults::scenario::{Scenario, State};
 
 use crate::plan::format::Plan;
-use crate::search::attempts::{Attempts, least_tried, tries_of};
+use crate::search::attempts::{Attempts, tries_of};
 use crate::search::campaign::crash_points::CrashPoints;
 use crate::search::campaign::rare::Rare;
 use crate::search::campaign::state_budgets::StateBudgets;
@@ -28,10 +27,10 @@ pub(in crate::search::campaign) struct Coverage {
     pub(super) met: BTreeSet<(Scenario, String, String)>,
     /// The kinds of faults that have taken effect.
     pub(super) exercised: BTreeSet<Kind>,
-    /// The runs that were drawn with each kind, and the walks with each pair of kinds. Those in which
-    /// both have taken effect count once more, as a hit.
+    /// The runs that were drawn with each kind.
     kinds: Attempts<Kind>,
-    pairs: Attempts<[Kind; 2]>,
+    /// The states that walks have reached. A script adds more if it is after another.
+    pub(super) walked: BTreeSet<State>,
     pub(super) budgets: StateBudgets,
     pub(super) crash_points: CrashPoints,
     /// The assertions and failpoints of all runs so far.
@@ -49,9 +48,6 @@ impl Coverage {
         for kind in &kinds {
             self.kinds.entry(*kind).or_default().count(false);
         }
-        for pair in pairs(&kinds).filter(|_| plan.has_scene(Scenario::Walk)) {
-            self.pairs.entry(pair).or_default().count(false);
-        }
         for scene in plan.scenes() {
             let options = plan.system.options.clone().into_iter();
             (self.met).extend(options.map(|(option, value)| (scene.scenario, option, value)));
@@ -59,12 +55,13 @@ impl Coverage {
     }
 
     pub(super) fn learn(&mut self, run: &RunSummary) {
-        let exercised = BTreeSet::from_iter(run.exercised_kinds());
-        for pair in pairs(&exercised).filter(|_| run.scenarios.contains(&Scenario::Walk)) {
-            self.pairs.entry(pair).or_default().count(true);
-        }
-        self.exercised.extend(exercised);
+        self.exercised.extend(run.exercised_kinds());
         self.played.extend(run.scenario_names().map(String::from));
+        self.walked.extend(
+            run.states
+                .keys()
+                .filter(|_| run.scenarios.first() == Some(&Scenario::Walk)),
+        );
         self.has_failed |= run.verdict == Verdict::Invalid;
         self.crash_points.learn(run);
         self.inside.add(&run.inside);
@@ -81,7 +78,11 @@ impl Coverage {
         for state in run.states.keys() {
             self.budgets.reach(*state, patience(*state));
         }
-        for first in run.played.iter().map(|played| played.scene.first_state()) {
+        for first in run
+            .played
+            .iter()
+            .map(|played| played.scene.scenario.first_state())
+        {
             if run.is_valid() && !run.unshown.contains_key(&first) {
                 self.budgets.miss(first, patience(first));
             }
@@ -89,8 +90,8 @@ impl Coverage {
     }
 
     /// Returns the kinds that a walk should add to its own: those that have had no effect yet, the least
-    /// tried first, or else the least tried pair.
-    pub(super) fn due_kinds(&self, plan: &Plan, stream: &mut Stream) -> Vec<Kind> {
+    /// tried first.
+    pub(super) fn due_kinds(&self, plan: &Plan) -> Vec<Kind> {
         let mut kinds = BTreeSet::from_iter(plan.faults.kinds.keys().copied());
         kinds.retain(|kind| !kind.damage_lasts());
         let turns = |kind: &Kind| tries_of(&self.kinds, kind).turns();
@@ -105,21 +106,6 @@ impl Coverage {
                 Reverse(kind.weight_in_walks()),
             )
         });
-        if !lacking.is_empty() {
-            return lacking;
-        }
-        // Among equals, a pair comes first as often as its kinds' weights say.
-        let weighted = pairs(&kinds).flat_map(|pair @ [one, other]| {
-            std::iter::repeat_n(
-                pair,
-                (one.weight_in_walks() * other.weight_in_walks()) as usize,
-            )
-        });
-        let due = least_tried(&self.pairs, weighted.collect(), stream);
-        due.first().map_or(Vec::new(), |pair| pair.to_vec())
+        lacking
     }
-}
-
-fn pairs(kinds: &BTreeSet<Kind>) -> impl Iterator<Item = [Kind; 2]> {
-    (kinds.iter()).flat_map(|one| kinds.range(..one).map(|other| [*other, *one]))
 }

@@ -2,9 +2,9 @@
 
 use faults::Profile;
 use faults::kinds::Kind;
-use faults::scenario::Scenario;
+use faults::scenario::{Load, Scenario};
 
-use super::{PlanGenerator, Strategy};
+use super::{Drawn, PlanGenerator};
 use crate::plan::PlanError;
 use crate::plan::format::Plan;
 use crate::plan::images::{ImagePlan, TOUR_KINDS};
@@ -61,7 +61,7 @@ impl PlanGenerator {
         self.images.searched_ms >= DUE_AFTER_MS.max(self.starts_ms(DUE_AFTER_STARTS))
     }
 
-    fn names_images(&self) -> bool {
+    pub(super) fn names_images(&self) -> bool {
         self.named().contains(&Scenario::CrashImages)
     }
 
@@ -113,23 +113,20 @@ impl PlanGenerator {
         Some(format!("no crash image could be judged: {why}"))
     }
 
-    /// Returns the strategies of the run to record: the tour, and in turn with it whatever else is due.
-    pub(super) fn recorded_strategies(
-        &mut self,
-        plan: &mut Plan,
-        mut others: Vec<Strategy>,
-    ) -> Result<Vec<Strategy>, PlanError> {
-        others.retain(|strategy| match strategy {
-            Strategy::Scenario(scenario) => !scenario.is_last(),
-            _ => *strategy == Strategy::Timed,
-        });
+    /// Draws a run to record: the tour, and in turn with it a walk, or else faults at fixed times.
+    pub(super) fn draw_images(&mut self, drawn: &mut Drawn) -> Result<(), PlanError> {
+        let plan = &mut drawn.plan;
+        let walk = self
+            .playable(plan)
+            .contains(&Scenario::Walk)
+            .then_some(Scenario::Walk);
         let has_scripts =
             self.names_images() || self.wanted.iter().any(|other| *other != Scenario::Walk);
         let has_tour = has_scripts
             && !self.wanted.is_empty()
             && self.timing(plan)?.is_some()
             && plan.can_play(Scenario::CrashImages, plan.system.main_count());
-        let is_tour = has_tour && (others.is_empty() || self.images.runs.is_multiple_of(2));
+        let is_tour = has_tour && (walk.is_none() || self.images.runs.is_multiple_of(2));
         self.images.runs += 1;
         if is_tour {
             // More nodes write the same files, and make each boot dearer.
@@ -138,13 +135,15 @@ impl PlanGenerator {
             (faults.kinds).retain(|kind, _| {
                 faults.required || TOUR_KINDS.contains(kind) || faults.must_have.contains(kind)
             });
-            others = vec![Strategy::Scenario(Scenario::CrashImages)];
+            self.stage(drawn, vec![Scenario::CrashImages], None)?;
+        } else {
+            self.stage(drawn, Vec::from_iter(walk), walk.and(Some(Load::Writes)))?;
         }
-        others.extend(others.is_empty().then_some(Strategy::Timed));
-        Ok(others)
+        self.add_images(&mut drawn.plan, drawn.left_ms);
+        Ok(())
     }
 
-    pub(super) fn add_images(&self, plan: &mut Plan, left_ms: u64) {
+    fn add_images(&self, plan: &mut Plan, left_ms: u64) {
         let searched_ms = self.images.searched_ms.max(DUE_AFTER_MS);
         let least_ms = BOOTING_MS_MIN.min(searched_ms / SEARCHED_PER_BOOTING);
         let most_ms = match self.named().len() {

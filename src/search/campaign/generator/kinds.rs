@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use faults::kinds::Kind;
 use faults::scenario::Scenario;
 
-use super::{Omission, PlanGenerator, Strategy};
+use super::{Omission, PlanGenerator};
 use crate::plan::format::Plan;
 
 /// The maximum number of optional fault kinds in a run with timed faults.
@@ -44,15 +44,12 @@ impl PlanGenerator {
     }
 
     /// Keeps a few kinds, so that each comes often enough to take effect.
-    pub(super) fn choose_timed_kinds(&mut self, plan: &mut Plan, strategy: Strategy) {
+    pub(super) fn choose_timed_kinds(&mut self, plan: &mut Plan) {
         let all = self.optional_kinds(plan);
         let mut cards = all.clone();
         // Unconstrained bit flips corrupt a majority, which no system survives.
         if self.wanted.iter().copied().any(Scenario::is_last) && cards.len() > 1 {
             cards.retain(|kind| !kind.damage_lasts());
-        }
-        if strategy == Strategy::Failpoints {
-            cards.retain(|kind| kind.needs_failpoints());
         }
         let most = cards.len().min(TIMED_KINDS_MAX);
         let count = self

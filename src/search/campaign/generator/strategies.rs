@@ -1,126 +1,202 @@
-//! The shares of a campaign's strategies, and what a run for each contains.
+//! The strategies of a campaign. Each has a share of the processor time, and a way to draw a run.
 
 use faults::Profile;
 use faults::kinds::Kind;
-use faults::scenario::Load::{Any, Idle, Log, Reads, Snapshots, Writes};
-use faults::scenario::{Load, Scenario, ScenarioFile, State};
+use faults::scenario::Load::{Any, Idle, Log, Reads, Writes};
+use faults::scenario::{Load, Scenario, State};
+use faults::schedule::Schedule;
 
-use super::{PlanGenerator, Strategy};
+use super::{Drawn, PlanGenerator};
+use crate::plan::PlanError;
 use crate::plan::format::Plan;
 
-/// About how many scenarios a run has time for.
-pub(super) const SCENARIOS_PER_RUN: usize = 5;
-/// The share of crash images, where a scenario has 1.
-const IMAGES_SHARE: f64 = 12.0;
-/// Walks get a third of the time. With half, the scripts were played too rarely to find their bugs.
-const OTHERS_PER_WALK: f64 = 2.0;
+/// The loads of walks.
+const WALK_LOADS: [Load; 10] = [
+    Writes, Writes, Writes, Writes, Writes, Writes, Any, Log, Reads, Idle,
+];
 
-/// The loads of walks, and of the scenarios that are parts of them.
-const WALK_LOADS: [Load; 9] = [Any, Any, Any, Writes, Writes, Snapshots, Log, Reads, Idle];
+pub(super) struct Strategy {
+    /// Its share on this cluster, with this time left. It is 0 while the strategy has nothing to try.
+    pub share: fn(&PlanGenerator, &Plan, u64) -> f64,
+    pub draw: fn(&mut PlanGenerator, &mut Drawn) -> Result<(), PlanError>,
+}
 
-/// The scenarios of a run. It has none if its faults come at fixed times.
-pub(super) struct Content {
-    pub due: Vec<Scenario>,
-    pub load: Load,
-    pub files: Vec<ScenarioFile>,
+pub(super) const STRATEGIES: [Strategy; 8] = [
+    Strategy {
+        share: |search, plan, _| search.share_of(plan, |it| it == Scenario::Walk, 58.0),
+        draw: PlanGenerator::draw_walk,
+    },
+    Strategy {
+        share: |search, plan, _| search.share_of(plan, is_script, 28.0),
+        draw: |search, drawn| search.draw_scripts(drawn, is_script),
+    },
+    Strategy {
+        share: |search, plan, _| search.share_of(plan, |it| it == Scenario::Rounds, 4.0),
+        draw: |search, drawn| search.draw_scripts(drawn, |it| it == Scenario::Rounds),
+    },
+    // The user's scenarios.
+    Strategy {
+        share: |search, _, _| search.files.len() as f64 * search.unless_named(5.0),
+        draw: |search, drawn| search.stage(drawn, vec![Scenario::Custom], None),
+    },
+    // Single faults at fixed times, where there are no scenarios.
+    Strategy {
+        share: |search, plan, _| match search.playable(plan).is_empty()
+            && search.files.is_empty()
+            && !search.names_images()
+        {
+            true => 3.0,
+            false => 0.0,
+        },
+        draw: |search, drawn| search.stage(drawn, Vec::new(), None),
+    },
+    // A run that is recorded, and the boots of its crash images.
+    Strategy {
+        share: |search, plan, _| f64::from(search.are_images_due(plan)) * search.unless_named(10.0),
+        draw: PlanGenerator::draw_images,
+    },
+    // A system's authors put failpoints and assertions where they suspect bugs.
+    Strategy {
+        share: |search, plan, _| {
+            let may_arm =
+                search.named().is_empty() || search.playable(plan).into_iter().any(arms_failpoints);
+            let is_due = plan.faults.kinds.contains_key(&Kind::Failpoint)
+                && !search.coverage.inside.has_tried_failpoints();
+            f64::from(may_arm && is_due) * search.share_of_scenarios(plan)
+        },
+        draw: PlanGenerator::draw_failpoints,
+    },
+    Strategy {
+        share: |search, plan, left_ms| {
+            f64::from(search.coverage.rare.has_due(left_ms)) * search.share_of_scenarios(plan) / 2.0
+        },
+        draw: PlanGenerator::draw_like_rare,
+    },
+];
+
+fn is_script(scenario: Scenario) -> bool {
+    !matches!(scenario, Scenario::Walk | Scenario::Rounds)
+}
+
+fn arms_failpoints(scenario: Scenario) -> bool {
+    scenario.aim() == State::FailpointFired
 }
 
 impl PlanGenerator {
-    /// Returns the strategies that this cluster allows, at least one, and the most due first.
-    pub(super) fn rank(&mut self, plan: &Plan, left_ms: u64) -> Vec<Strategy> {
-        let (are_named, hopeless) = (!self.named().is_empty(), self.hopeless_states());
-        let (usual, nodes) = (Kind::of_profile(Profile::Default), plan.system.main_count());
-        let playable = self
-            .wanted
-            .iter()
-            .filter(|scenario| self.can_play(**scenario));
-        let scripted = playable.filter(|scenario| **scenario != Scenario::Walk);
-        let others = scripted.map(|scenario| scenario.weight()).sum::<u64>() as f64 + IMAGES_SHARE;
-        let walk_share = (others / OTHERS_PER_WALK).max(IMAGES_SHARE);
-        let share = |scenario: Scenario| match scenario.weight() {
-            // A long campaign can still correct that guess.
-            _ if hopeless.contains(&scenario.first_state()) => 0.125,
-            _ if are_named => 1.0,
-            _ if scenario == Scenario::Walk => walk_share,
-            1 if plan.faults.are_asked_for() && !scenario.fits(&usual, nodes) => 3.0,
-            weight => weight as f64,
-        };
-        let fitting = &plan.fitting_scenarios() & &self.wanted;
-        let mut shares = Vec::from_iter(
-            fitting
-                .iter()
-                .map(|scenario| (Strategy::Scenario(*scenario), share(*scenario))),
-        );
-        shares.extend(
-            (0..self.files.len()).map(|index| (Strategy::File(index), share(Scenario::Custom))),
-        );
-        let images_share = if are_named { 1.0 } else { IMAGES_SHARE };
-        shares.extend((self.are_images_due(plan)).then_some((Strategy::Images, images_share)));
-        if (shares.iter()).all(|(strategy, _)| *strategy == Strategy::Images && !are_named) {
-            shares.push((Strategy::Timed, 3.0));
-        }
-        // A system's authors put failpoints and assertions where they suspect bugs.
-        let others: f64 = shares.iter().map(|(_, share)| share).sum();
-        let may_arm = !are_named
-            || fitting
-                .iter()
-                .any(|scenario| scenario.aim() == State::FailpointFired);
-        if may_arm
-            && plan.faults.kinds.contains_key(&Kind::Failpoint)
-            && !self.coverage.inside.has_tried_failpoints()
-        {
-            shares.push((Strategy::Failpoints, others));
-        }
-        shares.extend(
-            self.coverage
-                .rare
-                .rarest(left_ms)
-                .map(|_| (Strategy::Rare, others / 2.0)),
-        );
-        self.scheduler.rank(&shares, &mut self.bags.stream)
+    /// Returns the wanted scenarios that fit this cluster.
+    pub(super) fn playable(&self, plan: &Plan) -> Vec<Scenario> {
+        Vec::from_iter(&plan.fitting_scenarios() & &self.wanted)
     }
 
-    /// Fills a run with the first strategy. A short scenario is joined by the next ones with its load.
-    pub(super) fn content(&mut self, plan: &Plan, ranked: &[Strategy]) -> Content {
-        let scenarios = ranked.iter().filter_map(|strategy| match strategy {
-            Strategy::Scenario(scenario) => Some(*scenario),
-            _ => None,
-        });
-        let (last, mut due): (Vec<_>, Vec<_>) = scenarios.partition(|scenario| scenario.is_last());
-        let (mut files, hopeless) = (Vec::new(), self.hopeless_states());
-        match ranked[0] {
-            Strategy::Scenario(_) => {}
-            Strategy::Failpoints => due.retain(|scenario| scenario.aim() == State::FailpointFired),
-            Strategy::File(index) => {
-                (due, files) = (vec![Scenario::Custom], vec![self.files[index].clone()])
+    /// What the user has named gets equal shares.
+    fn unless_named(&self, share: f64) -> f64 {
+        if self.named().is_empty() { share } else { 1.0 }
+    }
+
+    fn share_of(&self, plan: &Plan, is_own: fn(Scenario) -> bool, usual: f64) -> f64 {
+        let count = self
+            .playable(plan)
+            .into_iter()
+            .filter(|it| is_own(*it))
+            .count();
+        if self.named().is_empty() && count > 0 {
+            usual
+        } else {
+            count as f64
+        }
+    }
+
+    /// Returns the shares of the strategies that every campaign has, together.
+    fn share_of_scenarios(&self, plan: &Plan) -> f64 {
+        STRATEGIES[..5]
+            .iter()
+            .map(|strategy| (strategy.share)(self, plan, u64::MAX))
+            .sum()
+    }
+
+    /// Returns a script's share among the scripts.
+    pub(super) fn share_of_script(&self, scenario: Scenario) -> (Scenario, f64) {
+        let usual = Kind::of_profile(Profile::Default);
+        let share = match self.hopeless_states().contains(&scenario.first_state()) {
+            // A long campaign can still correct that guess.
+            true => 0.125,
+            false if !self.named().is_empty() => 1.0,
+            // It is about a kind that the user has asked for.
+            false
+                if self.base.faults.are_asked_for()
+                    && !scenario.fits(&usual, self.base.system.main_count()) =>
+            {
+                3.0
             }
-            Strategy::Timed | Strategy::Rare | Strategy::Images => due.clear(),
-        }
-        let sort = |scenario: &Scenario| {
-            (
-                scenario.load(),
-                scenario.weight(),
-                hopeless.contains(&scenario.first_state()),
-            )
+            false if self.coverage.walked.contains(&scenario.aim()) => 1.0,
+            false => 2.0,
         };
-        let first = due.first().map(sort);
-        due.retain(|scenario| Some(sort(scenario)) == first);
-        // A run has room for damage only once, at its end, so every run of scenarios gets it.
-        if !due.is_empty() || matches!(ranked[0], Strategy::Scenario(_)) {
-            due.extend(last);
-        }
-        let load = match due.first() {
+        (scenario, share)
+    }
+
+    pub(super) fn draw_walk(&mut self, drawn: &mut Drawn) -> Result<(), PlanError> {
+        self.vary_walk(drawn);
+        let load = match self.has_unasked_strict_disks(&drawn.plan) {
             // A missing sync of a folder shows around snapshots.
-            Some(Scenario::Walk) if self.has_unasked_strict_disks(plan) => Some(Writes),
-            Some(Scenario::Walk | Scenario::Generated) => {
-                let load = self.bags.deal("load", &WALK_LOADS);
-                load.filter(|load| {
-                    *load != Snapshots || !hopeless.contains(&State::SnapshotInstalled)
-                })
-            }
-            first => (files.first().and_then(|file| file.load)).or(first.map(|first| first.load())),
+            true => Some(Writes),
+            false => self.bags.deal("load", &WALK_LOADS),
         };
-        let load = load.unwrap_or(Any);
-        Content { due, load, files }
+        self.stage(drawn, vec![Scenario::Walk], load)
+    }
+
+    /// Fills a run with the script that is most due, and the next ones with its load.
+    fn draw_scripts(
+        &mut self,
+        drawn: &mut Drawn,
+        is_own: fn(Scenario) -> bool,
+    ) -> Result<(), PlanError> {
+        let (last, mut scripts): (Vec<_>, Vec<_>) = self
+            .playable(&drawn.plan)
+            .into_iter()
+            .partition(|it| it.is_last());
+        scripts.retain(|scenario| is_own(*scenario));
+        self.bags.stream.shuffle(&mut scripts);
+        let mut shares = Vec::from_iter(
+            scripts
+                .into_iter()
+                .map(|scenario| self.share_of_script(scenario)),
+        );
+        self.scripts.rank(&mut shares, 1.0);
+        let sort = |(scenario, share): &(Scenario, f64)| (scenario.load(), *share < 1.0);
+        let alike = shares
+            .iter()
+            .filter(|other| shares.first().map(sort) == Some(sort(other)));
+        // A run has room for damage only once, at its end, so every run of scripts gets it.
+        let due = Vec::from_iter(alike.map(|(scenario, _)| *scenario).chain(last));
+        self.stage(drawn, due, None)
+    }
+
+    fn draw_failpoints(&mut self, drawn: &mut Drawn) -> Result<(), PlanError> {
+        if self.playable(&drawn.plan).into_iter().any(arms_failpoints) {
+            return self.draw_scripts(drawn, arms_failpoints);
+        }
+        let faults = &mut drawn.plan.faults;
+        (faults.kinds).retain(|kind, _| {
+            kind.needs_failpoints() || faults.must_have.contains(kind) || kind.needs_versions()
+        });
+        self.stage(drawn, Vec::new(), None)
+    }
+
+    /// Takes the settings, kinds and scenarios of a plan that has reached a rare assertion.
+    fn draw_like_rare(&mut self, drawn: &mut Drawn) -> Result<(), PlanError> {
+        if let Some(rare) = self.coverage.rare.due(drawn.left_ms) {
+            let plan = &mut drawn.plan;
+            *plan = Plan {
+                seed: plan.seed,
+                schedule: Schedule::default(),
+                images: None,
+                ..rare.clone()
+            };
+            (plan.workload.left_out, plan.check.set_aside) = Default::default();
+            if let Some(scenarios) = &mut plan.faults.scenarios {
+                scenarios.among = scenarios.scenes.iter().map(|it| it.scenario).collect();
+            }
+        }
+        Ok(())
     }
 }

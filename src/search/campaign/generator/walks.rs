@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use checkers::Verdict;
 use faults::kinds::Kind;
 
-use super::{Omission, PlanGenerator};
+use super::{Drawn, PlanGenerator, Purpose};
 use crate::plan::PlanError;
 use crate::plan::format::Plan;
 use crate::plan::options::PlanArgs;
@@ -130,16 +130,17 @@ impl Walks {
 
 impl PlanGenerator {
     /// Gives a walk all kinds of faults, and perhaps a setting that the user has not asked for.
-    pub(super) fn vary_walk(
-        &mut self,
-        plan: &mut Plan,
-        left_ms: u64,
-        omissions: &BTreeSet<Omission>,
-    ) -> Option<Unasked> {
+    pub(super) fn vary_walk(&mut self, drawn: &mut Drawn) {
         if !self.base.faults.are_asked_for() {
-            plan.faults.kinds.clone_from(&self.base.faults.kinds);
-            self.avoid_kinds(plan, omissions);
+            drawn.plan.faults.kinds.clone_from(&self.base.faults.kinds);
+            self.avoid_kinds(&mut drawn.plan, &drawn.omissions);
         }
+        if let Some(unasked) = self.draw_unasked(&mut drawn.plan, drawn.left_ms) {
+            drawn.purpose = Purpose::Trying(unasked);
+        }
+    }
+
+    fn draw_unasked(&mut self, plan: &mut Plan, left_ms: u64) -> Option<Unasked> {
         // Until then, a failure may be due to the setup.
         let has_worked = !self.coverage.exercised.is_empty();
         let unasked = has_worked.then(|| self.bags.deal("unasked", &self.walks.settings))???;

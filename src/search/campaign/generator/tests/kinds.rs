@@ -70,7 +70,7 @@ fn a_kind_that_never_takes_effect_is_not_added_for_ever() {
     });
     let added = Vec::from_iter(added);
     assert!(
-        added[..10].iter().max() > Some(&20) && added[70..].iter().max() == Some(&2),
+        added[..10].iter().max() > Some(&20) && added[70..].iter().max() == Some(&0),
         "{added:?}"
     );
 }

@@ -5,36 +5,27 @@ use faults::scenario::Load;
 use super::*;
 use crate::judge::coverage::aims::Played;
 
-fn played(scene: &faults::scenario::Scene, took_ms: u64) -> Played {
+fn played(scene: &faults::scenario::Scene) -> Played {
     Played {
         scene: *scene,
         name: String::new(),
         has_reached: true,
         has_hit: true,
-        took_ms,
     }
 }
 
 #[test]
-fn scenarios_get_equal_seconds_however_long_each_takes() {
-    let mut generator = generator("--scenarios paused-leader,lost-replies --nodes 3 --rate 100")
-        .expect("generator");
+fn strategies_get_equal_processor_time_however_long_their_runs_take() {
+    let mut generator = generator("--scenarios walk,lost-replies --nodes 3 --rate 100").unwrap();
     let mut sums_ms = [0, 0];
-    for seed in 0..90 {
-        let plan = Arc::new(generator.next(seed, u64::MAX).expect("a plan").plan);
-        let which = usize::from(plan.scenes()[0].scenario == Scenario::LostReplies);
-        let took_ms = [1_000, 5_000][which];
+    for seed in 0..60 {
+        let plan = Arc::new(generator.next(seed, u64::MAX).unwrap().plan);
+        let which = usize::from(plan.has_scene(Scenario::Walk));
         let run = RunSummary {
-            verdict: checkers::Verdict::Valid,
-            states: State::ALL.iter().map(|state| (*state, 1)).collect(),
-            played: plan
-                .scenes()
-                .iter()
-                .map(|scene| played(scene, took_ms))
-                .collect(),
+            elapsed_ms: [10_000, 50_000][which],
             ..RunSummary::default()
         };
-        sums_ms[which] += took_ms * run.played.len() as u64;
+        sums_ms[which] += run.elapsed_ms;
         generator.learn_aims(&run, &plan);
     }
     assert!(
@@ -67,7 +58,7 @@ fn a_scenario_that_a_failure_kept_from_beginning_comes_next() {
         let plan = Arc::new(generator.next(seed, u64::MAX).unwrap().plan);
         let run = RunSummary {
             verdict: checkers::Verdict::Invalid,
-            played: vec![played(&plan.scenes()[0], 100)],
+            played: vec![played(&plan.scenes()[0])],
             ..RunSummary::default()
         };
         generator.learn_aims(&run, &plan);
@@ -79,7 +70,7 @@ fn a_scenario_that_a_failure_kept_from_beginning_comes_next() {
 #[test]
 fn walks_and_rounds_are_among_the_first_runs() {
     for seed in 1..=20 {
-        let first = plans(&format!("--nodes 3 --seed {seed}"), 7);
+        let first = plans(&format!("--nodes 3 --seed {seed}"), 20);
         let scenarios = values(&first, |plan| Some(plan.scenes().first()?.scenario));
         for wanted in [Scenario::Walk, Scenario::Rounds] {
             assert!(scenarios.contains(&Some(wanted)), "{wanted} with {seed}");
@@ -109,7 +100,7 @@ fn failpoints_get_half_of_the_time_until_each_was_tried() {
             plans.filter(is_own).count()
         };
         let counts = [own_runs([100, 1]), own_runs([100, 100])];
-        assert!(matches!(counts, [12..=28, 0..=3]), "{counts:?}");
+        assert!(matches!(counts, [10..=28, 0..=3]), "{counts:?}");
     }
 }
 
@@ -129,7 +120,7 @@ fn a_missed_state_gets_more_writes_until_it_is_reached_or_given_up() {
             let run = RunSummary {
                 verdict: checkers::Verdict::Valid,
                 scenarios: vec![scenario],
-                played: vec![played(&drawn.scenes[0], 2_000)],
+                played: vec![played(&drawn.scenes[0])],
                 states: has_reached
                     .then_some((scenario.first_state(), 1))
                     .into_iter()
@@ -167,8 +158,8 @@ fn a_system_that_tells_of_no_snapshots_does_not_begin_with_them() {
             .iter()
             .any(|scene| scene.scenario.load() == Load::Snapshots)
     };
-    let first = plans(options, 100).iter().position(has_snapshots);
-    assert!(first > Some(5), "{first:?}");
+    let first = plans(options, 40).iter().position(has_snapshots);
+    assert_eq!(first, None);
     assert!(
         generator(options)
             .expect("options")

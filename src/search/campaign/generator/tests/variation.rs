@@ -59,18 +59,20 @@ fn unset_options_vary_and_scenarios_rotate() {
 
 #[test]
 fn a_run_has_the_load_that_its_scenarios_need() {
-    for plan in plans("", 48) {
-        let drawn = plan.faults.scenarios.as_ref().and_then(|drawn| drawn.load);
-        let loads = BTreeSet::from_iter(
-            plan.scenes()
-                .iter()
-                .map(|scene| drawn.unwrap_or(scene.load())),
-        );
+    for plan in plans("", 100) {
+        if plan.has_scene(Scenario::Walk) {
+            let options = &plan.system.options;
+            assert!(
+                (1..=120).contains(&plan.workload.rate_per_s) && options["election-ms"] == "150"
+            );
+            continue;
+        }
+        let loads = BTreeSet::from_iter(plan.scenes().iter().map(|scene| scene.scenario.load()));
         let (load, interval) = (&plan.workload, &plan.system.options["snapshot-entries"]);
         match Vec::from_iter(loads)[..] {
             [] | [Load::Any] => {}
-            [Load::Writes | Load::Snapshots] => assert!(load.rate_per_s >= 100 && interval == "20"),
-            [Load::Log] => assert!(load.rate_per_s >= 100 && interval == "100000"),
+            [Load::Writes | Load::Snapshots] => assert!(load.rate_per_s >= 40 && interval == "20"),
+            [Load::Log] => assert!(load.rate_per_s >= 40 && interval == "100000"),
             // Only a workload with a mix of operations has a share of reads.
             [Load::Reads] if !plan.takes_large_values() => {}
             [Load::Reads] => assert!(load.clients >= 20 && load.keys <= 4),

@@ -110,17 +110,16 @@ fn ten_thousand_plans_have_every_type_pair_target_size_and_end_of_a_range() {
             }));
         }
     }
-    // Only a deterministic run can pause a thread.
     let drawn = Vec::from_iter(
         Kind::ALL
             .iter()
-            .filter(|kind| kind.why_left_out().is_none() && !kind.needs_threads()),
+            .filter(|kind| kind.why_left_out().is_none()),
     );
     let all = drawn
         .iter()
         .flat_map(|one| drawn.iter().map(move |other| (**one, **other)));
     let missing = Vec::from_iter(all.filter(|pair| pair.0 < pair.1 && !pairs.contains(pair)));
-    assert_eq!((drawn.len(), missing), (35, vec![]));
+    assert_eq!((drawn.len(), missing), (36, vec![]));
     assert!(
         pairs
             .iter()
@@ -165,7 +164,7 @@ fn the_manual_says_why_each_type_is_left_out() {
 }
 
 #[test]
-fn walks_get_a_third_of_the_time() {
+fn walks_get_most_of_the_time() {
     let made = plans("--nodes 3 --rate 100", 200);
     let time_ms = |is_walk: bool| -> u64 {
         let own = made
@@ -175,7 +174,7 @@ fn walks_get_a_third_of_the_time() {
     };
     let percent = 100 * time_ms(true) / (time_ms(true) + time_ms(false));
     // The share of crash images goes to the others until those are due.
-    assert!((32..=44).contains(&percent), "{percent}");
+    assert!((58..=70).contains(&percent), "{percent}");
 }
 
 fn unasked(options: &str) -> Vec<String> {
@@ -270,24 +269,6 @@ fn a_size_is_dropped_only_if_it_has_never_worked() {
 }
 
 #[test]
-fn pairs_of_types_are_tried_sooner_than_by_chance() {
-    let mut generator = generator("--scenarios walk --nodes 3 --disk ext4").unwrap();
-    generator.coverage.exercised.extend(Kind::ALL);
-    let (mut tried, mut played) = (BTreeSet::new(), 0);
-    for seed in 0..100 {
-        let plan = generator.next(seed, u64::MAX).unwrap().plan;
-        let due = &plan.faults.scenarios.as_ref().unwrap().extra_kinds;
-        let kinds = kinds(&plan);
-        if let [one, other] = due[..] {
-            assert!(!tried.contains(&(one, other)), "{one} and {other} again");
-            played += u64::from(kinds.contains(&one) && kinds.contains(&other));
-        }
-        tried.extend((kinds.iter()).flat_map(|one| kinds.iter().map(|other| (*one, *other))));
-    }
-    assert!(played >= 70, "{played}");
-}
-
-#[test]
 fn a_system_without_elections_or_peers_gets_walks() {
     for options in ["--system postgresql", "--nodes 1"] {
         let made = plans(options, 10);
@@ -318,8 +299,8 @@ fn the_measured_cost_of_a_start_sets_how_many_restarts_a_run_gets() {
     let (cheap, costly) = (drawn("walk", 20), drawn("walk", 3_000));
     let (often, seldom) = (restart_percent(&cheap), restart_percent(&costly));
     assert!(4 * seldom < 3 * often, "{seldom} {often}");
-    assert!(cheap.iter().all(|plan| plan.duration_ms <= 40_000));
-    assert!(costly.iter().all(|plan| plan.duration_ms == 90_000));
+    assert!(cheap.iter().all(|plan| plan.duration_ms <= 50_000));
+    assert!(costly.iter().all(|plan| plan.duration_ms == 60_000));
 
     let storms_max = |cost_ms| {
         let plans = drawn("kill-storm", cost_ms);

@@ -1,22 +1,19 @@
-//! A random walk over terms. Each round elects a leader in a bare majority, and cuts it off after a few
-//! packets. The cluster is nearly idle and never recovers, so an election is cheap, and no later write
-//! repairs what it has left in the logs.
+//! The track of `rounds`, which has no other beside it. Each round elects a leader in a bare majority, and cuts it off after a few packets. The
+//! cluster is nearly idle and never recovers, so an election is cheap, and no later write repairs the logs.
 
-use super::script::{Begun, Script};
+use super::{Chain, Walk};
 use crate::aim::{Direction, Role, Shape};
 use crate::kinds::{Action, CutAfter, Kind};
+use crate::scenario::script::{Begun, Script};
 use crate::schedule::Event;
 use crate::target::Name;
 
-/// The rounds of one scene. The replicas are compared after it, and shrinking begins with one scene.
-const ROUNDS_MIN: u64 = 4;
-const ROUNDS_MAX: u64 = 32;
 /// After this many election timeouts without a leader, clients and links are back to normal, so that
 /// the check of liveness can judge the majority.
 const IDLE_TIMEOUTS_MAX: f64 = 8.0;
 
-/// The rounds of one scene. They share one mix of steps, since bugs differ in the mix that they need.
-struct Walk {
+/// The rounds of one walk. They share one mix of steps, since bugs differ in the mix that they need.
+struct Rounds {
     /// The delay of each packet. The first ones of a leader must still be under way when it is noticed.
     hop_ms: u64,
     restart_percent: u64,
@@ -27,8 +24,8 @@ struct Walk {
     nodes: Vec<Name>,
 }
 
-pub(super) fn rounds(script: &mut Script<'_>, _: Kind) {
-    let mut walk = Walk {
+pub(super) fn rounds(walk: &mut Walk, chain: &mut Chain, script: &mut Script<'_>) {
+    let mut rounds = Rounds {
         hop_ms: match script.shows(Event::Leader) {
             true => script.time_ms(0.03..=0.05),
             false => script.time_ms(0.12..=0.18),
@@ -39,16 +36,13 @@ pub(super) fn rounds(script: &mut Script<'_>, _: Kind) {
         in_force: Vec::new(),
         nodes: Vec::new(),
     };
-
-    for round in 0..ROUNDS_MAX {
-        if round < ROUNDS_MIN || script.has_time_left() {
-            walk.round(script);
-        }
+    while walk.next(chain, script).is_some() {
+        rounds.round(script);
     }
-    script.end_each(walk.in_force);
+    script.end_each(rounds.in_force);
 }
 
-impl Walk {
+impl Rounds {
     fn round(&mut self, script: &mut Script<'_>) {
         let nodes = script.aliases();
         let deposes = !script.one_in(5);
@@ -106,9 +100,10 @@ impl Walk {
     }
 
     fn ration(&self, script: &mut Script<'_>, fault: Begun) {
-        let operations = match script.percent(self.operations_percent) {
-            true => script.number(1..=3),
-            false => 0,
+        let operations = if script.percent(self.operations_percent) {
+            script.number(1..=3)
+        } else {
+            0
         };
         script.ration(fault, operations);
     }
