@@ -3,11 +3,10 @@
 use faults::Name;
 use faults::aim::{Role, Shape};
 use faults::kinds::{Action, Family, Kill, Kind, Partition, Pause, PowerLoss};
-use faults::scenario::Scenario;
 use faults::schedule::Planned;
 
 use super::original::{Original, allows};
-use super::steps::{MARGIN_MS, WINDOW, changed, cut_time, end_ms, keep};
+use super::steps::{MARGIN_MS, WINDOW, changed, cut_time, end_ms, keep, tie_tracks};
 use crate::plan::elections::USUAL_MS;
 use crate::plan::format::Plan;
 
@@ -202,18 +201,29 @@ fn scene_guesses(original: &Original, ids: &[u64]) -> Vec<Plan> {
         ids.get(at)
             .map_or(original.shown_ms, |id| original.played[id].begin_ms)
     };
-    // A walk has dozens of faults. Its last few are the likeliest to matter.
+    // A walk has dozens of faults. Its last few are the likeliest to matter, with those that were still in force.
     let last_scene = bounds[bounds.len().saturating_sub(2)]..ids.len();
-    let is_walk = original.plan.has_scene(Scenario::Walk);
+    let is_walk = ids.last().is_some_and(|id| original.is_in_walk(*id));
     let tails = [WINDOW, 3 * WINDOW]
         .into_iter()
         .filter(|count| is_walk && 2 * count <= last_scene.len());
     (tails.map(|count| ids.len() - count..ids.len()))
         .chain(alone)
         .chain([last_two, 0..ids.len()])
-        .map(|range| Plan {
-            duration_ms: MARGIN_MS + time_ms(range.end) - time_ms(range.start),
-            ..excerpt(original, &ids[range])
+        .map(|range| {
+            let from_ms = time_ms(range.start);
+            let lasts = |id: &&u64| {
+                original.played[id].begin_ms + original.played[id].length_ms > from_ms + 1
+            };
+            let in_force = ids[..range.start]
+                .iter()
+                .filter(lasts)
+                .filter(|id| original.is_in_walk(**id));
+            let kept = Vec::from_iter(in_force.chain(&ids[range.clone()]).copied());
+            let mut plan = excerpt(original, &kept);
+            tie_tracks(&mut plan, original);
+            plan.duration_ms = MARGIN_MS + time_ms(range.end) - from_ms;
+            plan
         })
         .collect()
 }

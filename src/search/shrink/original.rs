@@ -6,7 +6,9 @@ use std::path::Path;
 use basics::{Error, Result};
 use checkers::Verdict;
 use checkers::results::Report;
+use faults::evidence::HeldThread;
 use faults::kinds::Kind;
+use faults::scenario::Scenario;
 use histories::History;
 use workloads::Workload;
 
@@ -47,6 +49,8 @@ pub(super) struct Played {
     /// The leader when it began.
     pub leader: Option<String>,
     pub is_in_story: bool,
+    /// The line at which it held a thread.
+    pub held_at: Option<String>,
 }
 
 impl Original {
@@ -82,6 +86,16 @@ impl Original {
         )
     }
 
+    /// Returns whether a fault is a step of one of several tracks.
+    pub(super) fn is_in_walk(&self, id: u64) -> bool {
+        let scene = self
+            .plan
+            .scenes()
+            .iter()
+            .rfind(|scene| scene.first_fault <= id);
+        scene.is_some_and(|scene| matches!(scene.scenario, Scenario::Walk | Scenario::Generated))
+    }
+
     fn new(plan: Plan, history: &History, report: &Report) -> Self {
         let scene = Scene::new(history, report);
         let first = history
@@ -112,6 +126,8 @@ impl Original {
                     / 1_000_000
                     + 1,
                 leader: aimed_at.leader_at(begin_ns).and_then(|it| it.node.clone()),
+                held_at: (fault.targets.iter())
+                    .find_map(|node| HeldThread::on(node, &fault.heal_evidence)?.line),
             };
             Some((fault.id, played))
         });

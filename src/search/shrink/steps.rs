@@ -1,6 +1,7 @@
 //! The smaller plans that are worth trying. Each of the steps is strictly smaller, so the search ends.
 
 use faults::Name;
+use faults::kinds::Action;
 use faults::schedule::{Condition, Planned};
 
 use super::Original;
@@ -57,6 +58,16 @@ pub(crate) fn keep(plan: &Plan, original: &Original, is_kept: impl Fn(u64) -> bo
                     duration_ms = ended_ms(gone.id).map_or(duration_ms, |end_ms| end_ms + MARGIN_MS)
                 }
             }
+        }
+    }
+    for fault in faults.iter_mut() {
+        if let Action::PauseThread(hold) = &mut fault.action
+            && let Some(line) = original
+                .played
+                .get(&fault.id)
+                .and_then(|it| it.held_at.clone())
+        {
+            (hold.line, hold.after_ms) = (Some(line), 0);
         }
     }
     let mut scenarios = plan.faults.scenarios.take();
@@ -156,6 +167,7 @@ pub(crate) fn cut_time(mut plan: Plan, from_ms: u64, length_ms: u64) -> Plan {
 /// that only needs the time would seem to need the fault.
 pub(crate) fn without(plan: &Plan, original: &Original, id: u64) -> Plan {
     let mut plan = plan.clone();
+    tie_tracks(&mut plan, original);
     if let Some(gone) = plan
         .schedule
         .faults
@@ -183,11 +195,13 @@ pub(crate) fn without(plan: &Plan, original: &Original, id: u64) -> Plan {
                 .filter(|other| *other != id)
                 .map(|_| condition.clone()),
         };
-        let walked = timed_start(&gone, original);
-        let begin =
-            (walked.clone()).unwrap_or_else(|| gone.after.iter().filter_map(wait).collect());
+        // The waits of dozens of removed steps would pile up in the few that are left of a walk, so they become times.
+        let is_walked = original.is_in_walk(id);
+        let begin = timed_start(&gone, &plan.schedule.faults, original)
+            .unwrap_or_else(|| gone.after.iter().filter_map(wait).collect());
         let mut end = Vec::from_iter(gone.until.iter().filter_map(wait));
-        if end.is_empty() {
+        if end.is_empty() || is_walked {
+            end.clear();
             end.push(Condition::Time(length_ms));
         }
         if end.iter().all(|condition| condition.fault().is_none()) {
@@ -209,7 +223,9 @@ pub(crate) fn without(plan: &Plan, original: &Original, id: u64) -> Plan {
                     Condition::Began(_) => begin.clone(),
                     Condition::Ended(_) => end.clone(),
                     // Only the end of a walk waits for one of its faults to end by itself.
-                    Condition::Within(..) if walked.is_some() => Vec::new(),
+                    Condition::Within(inner, _) if is_walked && inner.fired().is_none() => {
+                        Vec::new()
+                    }
                     Condition::Within(inner, limit_ms) => {
                         vec![Condition::Time(if inner.fired().is_some() {
                             limit_ms / 4
@@ -220,6 +236,13 @@ pub(crate) fn without(plan: &Plan, original: &Original, id: u64) -> Plan {
                     other => vec![other],
                 });
                 *conditions = replaced.filter(|condition| *condition != own).collect();
+                conditions.dedup_by(|next, earlier| match (next, earlier) {
+                    (Condition::Time(more_ms), Condition::Time(time_ms)) => {
+                        *time_ms += *more_ms;
+                        true
+                    }
+                    _ => false,
+                });
                 if conditions.is_empty() && !was_empty {
                     conditions.push(Condition::Time(1));
                 }
@@ -236,30 +259,43 @@ pub(crate) fn without(plan: &Plan, original: &Original, id: u64) -> Plan {
     keep(&plan, original, |other| other != id)
 }
 
-/// Returns when a step of a walk began, as a time after the step before. The waits of dozens of removed
-/// steps would otherwise pile up in the few that are left.
-fn timed_start(step: &Planned, original: &Original) -> Option<Vec<Condition>> {
-    (step.after.iter()).find(|wait| matches!(wait.unlimited(), Condition::Served(_)))?;
-    let turn =
-        (step.after.iter()).rfind(|wait| matches!(wait, Condition::Began(_) | Condition::Ended(_)));
-    let from_ms = match turn {
-        Some(turn) => {
-            let earlier = original.played.get(&turn.fault()?)?;
-            earlier.begin_ms + earlier.length_ms * u64::from(matches!(turn, Condition::Ended(_)))
+/// Returns when a step of a walk began, as a time after the latest beginning or end of another of these faults.
+fn timed_start(step: &Planned, faults: &[Planned], original: &Original) -> Option<Vec<Condition>> {
+    let mut waits = step.after.iter().flat_map(Condition::alternatives);
+    waits.find(|wait| matches!(wait, Condition::Served(_)))?;
+    let begin_ms = original.played.get(&step.id)?.begin_ms;
+    let turns = faults.iter().filter_map(|Planned { id, .. }| {
+        let played = original.played.get(id)?;
+        Some([
+            (Condition::Began(*id), played.begin_ms),
+            (Condition::Ended(*id), played.begin_ms + played.length_ms),
+        ])
+    });
+    let earlier = turns.flatten().filter(|(_, time_ms)| *time_ms < begin_ms);
+    let times = step
+        .after
+        .iter()
+        .filter(|wait| matches!(wait, Condition::Time(_)));
+    Some(match earlier.max_by_key(|(_, time_ms)| *time_ms) {
+        Some((turn, time_ms)) => vec![turn, Condition::Time(begin_ms - time_ms)],
+        None => times.cloned().collect(),
+    })
+}
+
+/// Ties the tracks of a walk together as they met in the failing run. Each would otherwise keep its own pace, and
+/// other faults would overlap. A step that is timed by an election or a log keeps its waits.
+pub(super) fn tie_tracks(plan: &mut Plan, original: &Original) {
+    let faults = plan.schedule.faults.clone();
+    for step in &mut plan.schedule.faults {
+        let is_event = |wait: &Condition| {
+            matches!(wait.unlimited(), Condition::Progress | Condition::Logs(..))
+        };
+        if !step.after.iter().any(is_event)
+            && let Some(start) = timed_start(step, &faults, original)
+        {
+            step.after = start;
         }
-        None => 0,
-    };
-    let gap_ms = original
-        .played
-        .get(&step.id)?
-        .begin_ms
-        .saturating_sub(from_ms);
-    Some(
-        turn.cloned()
-            .into_iter()
-            .chain([Condition::Time(gap_ms)])
-            .collect(),
-    )
+    }
 }
 
 /// Halves the long waits between the steps of scenarios.
@@ -311,11 +347,18 @@ pub(crate) fn less_time(plan: &Plan, _: &Original) -> Vec<Plan> {
 }
 
 fn shorter_faults(plan: &Plan, _: &Original) -> Vec<Plan> {
-    let long = plan.schedule.faults.iter().enumerate().filter(|(_, it)| {
-        matches!(it.until[..], [] | [Condition::Stalled(_)]) && it.for_ms >= 2 * GRAIN_MS
-    });
-    long.map(|(at, _)| changed(plan, |it| it.schedule.faults[at].for_ms /= 2))
-        .collect()
+    let halved = |at: usize| {
+        let mut shorter = plan.clone();
+        let fault = &mut shorter.schedule.faults[at];
+        let length_ms = match &mut fault.until[..] {
+            [] | [Condition::Stalled(_)] => &mut fault.for_ms,
+            [Condition::Within(end, time_ms)] if matches!(**end, Condition::Stalled(_)) => time_ms,
+            _ => return None,
+        };
+        *length_ms /= 2;
+        (*length_ms >= GRAIN_MS).then_some(shorter)
+    };
+    (0..plan.schedule.faults.len()).filter_map(halved).collect()
 }
 
 /// Goes down to three nodes, the smallest cluster that survives a failure.

@@ -16,6 +16,7 @@ pub(crate) fn original(options: &[&str], seed: u64) -> Original {
                 length_ms: 700,
                 leader: Some("n2".to_owned()),
                 is_in_story: false,
+                held_at: None,
             },
         )
     });
@@ -219,4 +220,59 @@ fn experiments_boot_images_only_if_the_failure_was_on_one() {
         assert!(guesses.iter().any(|guess| !ids(&guess.plan).is_empty()));
         assert!((guesses.iter()).all(|guess| guess.plan.images.is_some() == is_on_image));
     }
+}
+
+/// A run of one walk, whose tracks take turns.
+fn walked(faults: &str, seed: u64) -> Original {
+    let mut original = original(
+        &["--scenarios", "walk", "--faults", faults, "--time", "8s"],
+        seed,
+    );
+    let end = original
+        .plan
+        .scenes()
+        .get(1)
+        .map_or(u64::MAX, |next| next.first_fault);
+    original.played.retain(|id, _| *id < end);
+    for (id, played) in &mut original.played {
+        (played.begin_ms, played.length_ms) = (id * 11 + (id - 1) % 9 * 900, 300);
+    }
+    original
+}
+
+#[test]
+fn a_walk_shrinks_to_faults_of_different_tracks_that_still_overlap() {
+    let walks = (1..).map(|seed| (seed, walked("slow-fsync,delay", seed)));
+    for (seed, original) in walks.filter(|(_, walk)| walk.played.len() > 15).take(3) {
+        let (needed, mut runs) = ([3, 12], 0);
+        let (plan, _) = shrink(&original, |plan| {
+            runs += 1;
+            Some(needed.iter().all(|id| ids(plan).contains(id)))
+        })
+        .unwrap();
+        assert_eq!(ids(&plan), needed);
+        let after = Vec::from_iter(
+            plan.schedule.faults[1]
+                .after
+                .iter()
+                .map(ToString::to_string),
+        );
+        assert_eq!(after, ["fault 3 began", "99ms"], "seed {seed}");
+        assert!(
+            runs < 90,
+            "{runs} runs for {} faults",
+            original.played.len()
+        );
+    }
+}
+
+#[test]
+fn a_thread_is_held_again_at_the_line_of_the_failing_run() {
+    let mut original = walked("pause-thread", 1);
+    original.played.get_mut(&2).unwrap().held_at = Some("raft/log.go:7".to_owned());
+    let (plan, _) = shrink(&original, |plan| Some(ids(plan).contains(&2))).unwrap();
+    assert!(
+        plan.to_short_toml().contains("line = \"raft/log.go:7\""),
+        "{plan:?}"
+    );
 }
