@@ -237,7 +237,10 @@ mod tests {
             readmit(&node, &mut Site::new(1, &nowhere, &fake, &mut holds)).unwrap();
         }
         // The fake's lists come from n1.
-        assert_eq!(Vec::from_iter(holds.not_readmitted.into_keys()), [Name::from("n1")]);
+        assert_eq!(
+            Vec::from_iter(holds.not_readmitted.into_keys()),
+            [Name::from("n1")]
+        );
     }
 
     #[test]

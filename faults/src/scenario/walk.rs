@@ -21,7 +21,7 @@ use crate::target::Name;
 use tracks::{ACTIVITIES, REACTIONS, ROUNDS, TRACKS, Track};
 
 /// The length of a walk in election timeouts. The replicas are compared after it, and shrinking begins with one.
-const ELECTIONS: RangeInclusive<f64> = 25.0..=60.0;
+const ELECTIONS: RangeInclusive<f64> = 45.0..=100.0;
 /// It is no shorter than this, even if the run's time is over.
 const ELECTIONS_MIN: f64 = 8.0;
 /// How many of the kinds that a campaign asks for join one walk.
@@ -70,7 +70,7 @@ pub(super) fn walk(script: &mut Script<'_>, _: Kind) {
     let mut tracks = Vec::from_iter(TRACKS.iter().filter(|track| track.fits(script)));
     let fitting = tracks.clone();
     // Many tracks leave the cluster little time to serve, which some bugs need.
-    let density = script.pick([50, 75, 100]);
+    let density = script.pick([60, 80, 100]);
     tracks.retain(|track| script.percent(track.percent * density / 100));
     for kind in &due {
         let takes_it = |track: &&Track| (track.takes)(*kind);
@@ -78,9 +78,15 @@ pub(super) fn walk(script: &mut Script<'_>, _: Kind) {
             tracks.extend(fitting.iter().copied().find(takes_it));
         }
     }
-    if tracks.is_empty() {
-        tracks.extend(script.draws.stream.pick(&fitting));
-    }
+    // One track alone has no overlaps.
+    let mut others = fitting.clone();
+    others.retain(|other| tracks.iter().all(|track| !std::ptr::eq(*track, *other)));
+    script.draws.stream.shuffle(&mut others);
+    tracks.extend(
+        others
+            .into_iter()
+            .take(2_usize.saturating_sub(tracks.len())),
+    );
     play(script, &tracks, &due);
 }
 
@@ -181,7 +187,7 @@ impl Walk {
             0 => served,
             _ => Condition::Either(served.into(), Condition::Progress.into()),
         };
-        script.wait_for_service(sign, script.ms(0.3));
+        script.wait_for_service(sign, 0);
         let (least, most) = units.into_inner();
         let time_ms = spread(script, unit_ms, least * chain.pace..=most * chain.pace);
         script.sleep_ms(time_ms);

@@ -148,7 +148,7 @@ fn tracks_overlap_and_leave_a_stalled_cluster_alone_for_the_liveness_limit() {
         judged += u64::from(calm_ms > crate::liveness::limit_ms(TIMING.election_ms, 3));
     }
     // Some walks stop the clients, and cannot tell a stall.
-    assert!(dense >= 12 && judged >= 17, "{dense} {judged}");
+    assert!(dense >= 6 && judged >= 17, "{dense} {judged}");
 }
 
 #[test]

@@ -14,6 +14,9 @@ use crate::target::{FileAccess, FileOperation, Name, Purpose};
 /// A program may take this long to start on a busy machine, and healing cuts its command short.
 const COMMAND_MS_MIN: u64 = 1_000;
 
+/// By about so many election timeouts, the other tracks delay a step that needs a leader. Tracks should end together.
+const HINDERED_TIMEOUTS: f64 = 1.5;
+
 pub(super) struct Track {
     /// The share of the densest walks that have it.
     pub percent: u64,
@@ -123,6 +126,7 @@ fn leaders(walk: &mut Walk, chain: &mut Chain, script: &mut Script<'_>) {
         let time_ms = script.spread_ms(0.02..=2.0);
         script.sleep_ms(time_ms);
         script.end(out);
+        script.expect(script.ms(HINDERED_TIMEOUTS));
     }
 }
 
@@ -140,7 +144,11 @@ fn terms(walk: &mut Walk, chain: &mut Chain, script: &mut Script<'_>) {
         };
         let cut = script.begin(Action::CutAfter(cut), &[]);
         walk.may_idle(script, cut);
-        script.wait(Condition::Leaders(1), script.ms(1.5), script.ms(6.0));
+        script.wait(
+            Condition::Leaders(1),
+            script.ms(2.0 + HINDERED_TIMEOUTS),
+            script.ms(6.0),
+        );
         script.end(cut);
     }
 }
@@ -244,7 +252,7 @@ fn members(walk: &mut Walk, chain: &mut Chain, script: &mut Script<'_>) {
             script.must_serve();
         }
         script.end(change);
-        script.expect(script.ms(2.0));
+        script.expect(script.ms(4.0 + HINDERED_TIMEOUTS));
         if empties && let Some(by) = script.kind(takes_node_out).filter(|_| script.one_in(2)) {
             script.await_transition(change);
             script.sleep_into_start();
@@ -300,7 +308,7 @@ fn crashes(walk: &mut Walk, chain: &mut Chain, script: &mut Script<'_>) {
         };
         let node = walk.node(script);
         let armed = begin_on_disks(script, action, &node);
-        await_firing(walk, script, armed, 2 * walk.work_ms);
+        await_firing(walk, script, armed);
     }
 }
 
@@ -334,7 +342,7 @@ fn errors(walk: &mut Walk, chain: &mut Chain, script: &mut Script<'_>) {
         };
         let failing = begin_on_disks(script, action, &node);
         script.end_each(down);
-        await_firing(walk, script, failing, 2 * walk.work_ms);
+        await_firing(walk, script, failing);
         restart_after_error(walk, script, failing);
     }
 }
@@ -358,11 +366,11 @@ fn begin_on_disks(script: &mut Script<'_>, action: Action, node: &Name) -> Begun
     rule
 }
 
-/// Ends a fault at most `after_ms` after it has fired.
-fn await_firing(walk: &Walk, script: &mut Script<'_>, rule: Begun, after_ms: u64) {
+/// Ends a fault soon after it has fired.
+fn await_firing(walk: &Walk, script: &mut Script<'_>, rule: Begun) {
     let fired = Condition::Fired(script.planned(rule).id);
     walk.hold_until(script, fired, 6 * walk.work_ms);
-    let time_ms = script.draws.spread(after_ms / 100, after_ms);
+    let time_ms = spread(script, walk.work_ms, 0.02..=2.0);
     script.sleep_ms(time_ms);
     script.end(rule);
 }
@@ -403,7 +411,12 @@ fn threads(walk: &mut Walk, chain: &mut Chain, script: &mut Script<'_>) {
         let Some(trap) = script.aimed(kind, target, &[node]) else {
             return;
         };
-        await_firing(walk, script, trap, script.ms(4.0));
+        // Most traps catch a thread at once.
+        let caught = Condition::Fired(script.planned(trap).id);
+        script.wait(caught, walk.work_ms / 2, 6 * walk.work_ms);
+        let time_ms = script.spread_ms(0.04..=4.0);
+        script.sleep_ms(time_ms);
+        script.end(trap);
     }
 }
 

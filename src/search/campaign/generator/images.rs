@@ -13,6 +13,8 @@ use crate::search::run_summary::RunSummary;
 /// Unless they are asked for, images wait until the runs have taken this long. A tour and its boots
 /// would be most of a shorter campaign.
 const DUE_AFTER_MS: u64 = 120_000;
+/// With less time left, the campaign would end before the boots.
+const LEFT_MS_MIN: u64 = 60_000;
 /// Each image costs a start of the cluster. So they also wait for the processor time of this many starts,
 /// and then have the time for this many.
 const DUE_AFTER_STARTS: u64 = 300;
@@ -74,10 +76,11 @@ impl PlanGenerator {
             && faults.kinds.contains_key(&Kind::CrashPoint)
     }
 
-    pub(super) fn are_images_due(&self, plan: &Plan) -> bool {
+    pub(super) fn are_images_due(&self, plan: &Plan, left_ms: u64) -> bool {
         self.names_images()
             || self.may_draw_images()
                 && self.have_images_waited()
+                && left_ms >= LEFT_MS_MIN
                 && !self.images.has_obstacle
                 // An omission may have removed it.
                 && plan.faults.kinds.contains_key(&Kind::CrashPoint)

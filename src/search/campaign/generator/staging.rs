@@ -20,7 +20,7 @@ const LENGTHS: [u64; 16] = [4, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1];
 const LONG_RUNS_LEFT_MIN: u64 = 10;
 /// The length of a run of walks in election timeouts, and in starts of a node if that is more, and its bounds.
 /// The cluster's own start and end then cost little.
-const WALK_ELECTIONS: u64 = 50;
+const WALK_ELECTIONS: u64 = 75;
 const WALK_STARTS: u64 = 50;
 const WALK_MS: (u64, u64) = (SHORT_MS.0, 60_000);
 

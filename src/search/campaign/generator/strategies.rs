@@ -23,15 +23,26 @@ pub(super) struct Strategy {
 
 pub(super) const STRATEGIES: [Strategy; 8] = [
     Strategy {
-        share: |search, plan, _| search.share_of(plan, |it| it == Scenario::Walk, 58.0),
+        share: |search, plan, _| search.share_of(plan, |it| it == Scenario::Walk, 65.0),
         draw: PlanGenerator::draw_walk,
     },
+    // A script adds the most when it is first played.
     Strategy {
-        share: |search, plan, _| search.share_of(plan, is_script, 28.0),
+        share: |search, plan, _| {
+            search.share_of(
+                plan,
+                is_script,
+                if search.has_new_script(plan) {
+                    55.0
+                } else {
+                    20.0
+                },
+            )
+        },
         draw: |search, drawn| search.draw_scripts(drawn, is_script),
     },
     Strategy {
-        share: |search, plan, _| search.share_of(plan, |it| it == Scenario::Rounds, 4.0),
+        share: |search, plan, _| search.share_of(plan, |it| it == Scenario::Rounds, 6.0),
         draw: |search, drawn| search.draw_scripts(drawn, |it| it == Scenario::Rounds),
     },
     // The user's scenarios.
@@ -52,7 +63,9 @@ pub(super) const STRATEGIES: [Strategy; 8] = [
     },
     // A run that is recorded, and the boots of its crash images.
     Strategy {
-        share: |search, plan, _| f64::from(search.are_images_due(plan)) * search.unless_named(10.0),
+        share: |search, plan, left_ms| {
+            f64::from(search.are_images_due(plan, left_ms)) * search.unless_named(10.0)
+        },
         draw: PlanGenerator::draw_images,
     },
     // A system's authors put failpoints and assertions where they suspect bugs.
@@ -104,6 +117,12 @@ impl PlanGenerator {
         } else {
             count as f64
         }
+    }
+
+    fn has_new_script(&self, plan: &Plan) -> bool {
+        let mut scripts = self.playable(plan).into_iter().filter(|it| is_script(*it));
+        let hopeless = self.hopeless_states();
+        scripts.any(|it| !self.scripts.has_had_turn(it) && !hopeless.contains(&it.first_state()))
     }
 
     /// Returns the shares of the strategies that every campaign has, together.

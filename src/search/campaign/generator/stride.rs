@@ -20,6 +20,10 @@ impl<K: Ord + Copy> Stride<K> {
         shares.sort_by(|one, other| after_turn(one).total_cmp(&after_turn(other)));
     }
 
+    pub(super) fn has_had_turn(&self, key: K) -> bool {
+        self.0.get(&key).is_some_and(|had| *had > 0.0)
+    }
+
     pub(super) fn charge(&mut self, (key, share): (K, f64), cost: f64) {
         *self.0.entry(key).or_default() += cost / share;
     }

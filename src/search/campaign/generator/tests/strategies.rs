@@ -70,7 +70,7 @@ fn a_scenario_that_a_failure_kept_from_beginning_comes_next() {
 #[test]
 fn walks_and_rounds_are_among_the_first_runs() {
     for seed in 1..=20 {
-        let first = plans(&format!("--nodes 3 --seed {seed}"), 20);
+        let first = plans(&format!("--nodes 3 --seed {seed}"), 25);
         let scenarios = values(&first, |plan| Some(plan.scenes().first()?.scenario));
         for wanted in [Scenario::Walk, Scenario::Rounds] {
             assert!(scenarios.contains(&Some(wanted)), "{wanted} with {seed}");

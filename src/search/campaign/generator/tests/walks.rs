@@ -174,7 +174,7 @@ fn walks_get_most_of_the_time() {
     };
     let percent = 100 * time_ms(true) / (time_ms(true) + time_ms(false));
     // The share of crash images goes to the others until those are due.
-    assert!((58..=70).contains(&percent), "{percent}");
+    assert!((62..=78).contains(&percent), "{percent}");
 }
 
 fn unasked(options: &str) -> Vec<String> {
@@ -299,7 +299,7 @@ fn the_measured_cost_of_a_start_sets_how_many_restarts_a_run_gets() {
     let (cheap, costly) = (drawn("walk", 20), drawn("walk", 3_000));
     let (often, seldom) = (restart_percent(&cheap), restart_percent(&costly));
     assert!(4 * seldom < 3 * often, "{seldom} {often}");
-    assert!(cheap.iter().all(|plan| plan.duration_ms <= 50_000));
+    assert!(cheap.iter().all(|plan| plan.duration_ms <= 60_000));
     assert!(costly.iter().all(|plan| plan.duration_ms == 60_000));
 
     let storms_max = |cost_ms| {
