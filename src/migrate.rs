@@ -78,3 +78,21 @@ fn known_problems(summary: &Summary) -> Vec<Inherited> {
     }
     all.into_values().collect()
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::plan::format::Plan;
+
+    #[test]
+    fn a_plan_with_the_combination_of_a_generated_scene_keeps_its_faults() {
+        let plan = crate::plan::of_options(&["--scenarios", "generated"], "", None, 1).unwrap();
+        let combination = "combination = { activity = 'election', moment = 'during', role = 'actor', fault = 'kill' }";
+        let stored = (plan.to_toml()).replacen(
+            "first_fault = 1\n",
+            &format!("first_fault = 1\n{combination}\n"),
+            1,
+        );
+        assert!(stored.contains(combination));
+        assert_eq!(Plan::parse(&stored), Ok(plan));
+    }
+}
