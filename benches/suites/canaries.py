@@ -64,7 +64,8 @@ class System:
             path = library / name
             lines = path.read_text().split("\n")
             for after in sorted(codes, reverse=True):
-                lines[after:after] = [*codes[after], LINE_DIRECTIVES[path.suffix].format(name=path.name, line=after + 1)]
+                directive = LINE_DIRECTIVES[path.suffix].format(name=path.name, line=after + 1)
+                lines[after:after] = [*codes[after], directive]
             head = [] if path.suffix == ".go" else ['#include "canary.h"', "#line 1"]
             path.write_text("\n".join(head + lines))
         for source in (CANARIES / self.name).glob("canary[._]*"):
@@ -104,10 +105,12 @@ class System:
     def run_campaign(self, runner: Runner, store: Path, seed: int) -> Json:
         log = store / "hits.tsv"
         log.touch()
-        options = [f"--time={runner.arguments.time}", f"--seed={seed}", f"--store={store}", "--explain=0%", "--replays=0"]
-        command = [str(runner.whitewater), "campaign", f"--system={self.definition}", f"--binary={self.server}", *options]
+        command = [str(runner.whitewater), "campaign", f"--system={self.definition}", f"--binary={self.server}"]
+        command += [f"--time={runner.arguments.time}", f"--seed={seed}", f"--store={store}"]
+        command += ["--explain=0%", "--replays=0"]
+        environment = os.environ | {"CANARY_LOG": str(log)}
         with (store / "output.txt").open("w") as output:
-            subprocess.run(command, stdout=output, stderr=output, env=os.environ | {"CANARY_LOG": str(log)}, check=False)
+            subprocess.run(command, stdout=output, stderr=output, env=environment, check=False)
         summary = store / f"campaign-{seed}/campaign.json"
         if not summary.exists() or json.loads(summary.read_text())["unfinished"]:
             raise Failure(f"the campaign has no result: see {output.name}")
@@ -150,7 +153,8 @@ def measure(runner: Runner, arguments: argparse.Namespace) -> None:
     print_row("seed", list(arguments.seeds), "")
     for system in systems:
         for canary in system.table["canary"]:
-            print_row(canary["id"], [hits[seed, system].get(canary["id"], 0) for seed in arguments.seeds], canary["trigger"])
+            counts = [hits[seed, system].get(canary["id"], 0) for seed in arguments.seeds]
+            print_row(canary["id"], counts, canary["trigger"])
         print_total(system.name, [system])
     print_total("all", systems)
 
