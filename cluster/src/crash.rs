@@ -184,7 +184,7 @@ pub fn quoted(lines: &[String]) -> String {
 
 /// How runtimes and libraries word the errors that faults cause.
 #[rustfmt::skip]
-const WORDINGS: [(&str, &[FaultError]); 8] = [
+const WORDINGS: [(&str, &[FaultError]); 9] = [
     (r"input/output error|\bi/o error|\bEIO\b|(?:errno|os error|error number)[ :=]*5\b", &[Io]),
     (r"no space left|ENOSPC|disk (?:is )?full|(?:not enough|insufficient|out of) (?:disk )?space|(?:errno|os error|error number)[ :=]*28\b", &[NoSpace]),
     (r"out.?of.?memory|insufficient memory|cannot allocate memory|memory allocation of|bad_alloc|\bMemoryError|ENOMEM|can't start new thread|pthread_create failed", &[NoMemory]),
@@ -192,6 +192,7 @@ const WORDINGS: [(&str, &[FaultError]); 8] = [
     (r"no such host|name resolution|name or service not known|UnknownHost|gaierror|getaddrinfo|\bEAI_|server misbehaving|SERVFAIL|(?:cannot|could not|failed to|unable to) (?:resolve|look ?up|translate host)", &[NoName, Unreachable]),
     (r"connection (?:refused|reset|closed)|\bECONN|is unreachable|no route to host|timed out|i/o timeout|deadline exceeded|no leader", &[Unreachable]),
     (r"checksum|\bcrc|corrupt|damaged|truncated|malformed|unexpected ?(?:eof|end of)|bad magic|invalid database|no such file|ENOENT|FileNotFound", &[Damage]),
+    (r"not writable", &[Io, NoSpace]),
     // A mapped file has no call that could fail. The JVM turns the signal into an error.
     (r"SIGBUS|bus error|fault occurred in an? (?:recent )?unsafe memory access", &[Io, NoSpace, Damage]),
 ];

@@ -276,6 +276,7 @@ fn each_runtime_words_an_error_in_its_own_way() {
         ("write wal/0.wal: no space left on device", &[NoSpace]),
         ("database or disk is full", &[NoSpace]),
         ("java.lang.OutOfMemoryError: Java heap space", &[NoMemory]),
+        ("storage directory is not writable", &[Io, NoSpace]),
         ("Error: EMFILE: too many open files", &[NoDescriptors]),
         (
             "libc.so.6: cannot open shared object file: Error 24",
