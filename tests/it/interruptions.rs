@@ -45,6 +45,36 @@ fn started(command: Command) -> Running {
 }
 
 #[test]
+#[ignore = "slow, in CI"]
+fn a_scenario_that_is_stopped_after_a_disk_error_still_restarts_the_nodes() {
+    if !has_namespaces() || !crate::disks::has_disks() {
+        return;
+    }
+    let (_lock, store) = (cluster_lock(), store());
+    let file = store.path().join("late-restart.toml");
+    let steps = "[[schedule]]\nat = '0s'\nfault = 'io-error'\nfor = '300ms'\n\
+                 [[schedule]]\nafter = ['fault 1 ended', '5m']\nfault = 'kill'\nfor = '100ms'\n";
+    fs::write(&file, steps).unwrap();
+    let args = [
+        "run",
+        "--nodes",
+        "3",
+        "--rate",
+        "50",
+        "--time",
+        "1s",
+        "--scenarios",
+        text(&file),
+        "--store",
+        text(store.path()),
+    ];
+    let mut running = Running::start(command(&args));
+    running.await_said("heal io-error");
+    running.signal(Signal::SIGINT);
+    running.finish().says(&["inject kill", "heal kill"]);
+}
+
+#[test]
 #[ignore = "slow"]
 fn an_interrupted_run_heals_and_is_judged() {
     type Stop = (&'static str, fn(&Running));

@@ -201,6 +201,7 @@ fn start_run_and_stop(
         run,
         active: Mutex::default(),
         reconnected: Mutex::new(begun),
+        unrestarted: Mutex::default(),
     };
     let health = &Health {
         run,

@@ -221,7 +221,7 @@ impl Kind {
     }
 
     /// Returns whether a correct node may instead keep running, and refuse to serve until it is restarted.
-    pub(crate) fn may_need_restart(self) -> bool {
+    pub fn may_need_restart(self) -> bool {
         matches!(self, Kind::IoError | Kind::DiskFull)
     }
 

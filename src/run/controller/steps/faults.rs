@@ -1,14 +1,16 @@
 //! The faults that are in force: records them, heals them, and starts the nodes that they have left dead.
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use basics::{Context, Error, Result};
-use faults::Name;
 use faults::injector::{Injector, Ledger};
-use faults::kinds::Kind;
+use faults::kinds::{Action, Kill, Kind};
 use faults::liveness::BACK_OFF_MAX_MS;
+use faults::schedule::Planned;
+use faults::{Name, Role};
 use histories::{Fault, FaultPhase};
 use parking_lot::Mutex;
 
@@ -24,6 +26,8 @@ pub(super) struct Faults<'a> {
     pub active: Mutex<Vec<Active>>,
     /// When the nodes will have tried again to reach each other.
     pub reconnected: Mutex<Instant>,
+    /// The nodes that may refuse to serve until they are restarted.
+    pub unrestarted: Mutex<BTreeSet<Name>>,
 }
 
 /// A fault that has begun and is not healed.
@@ -60,6 +64,35 @@ impl Faults<'_> {
         self.run.cluster.backend.await_restarts()
     }
 
+    /// Restarts the nodes after an error of their disks, if a run was stopped before one of these faults could do that.
+    /// They would otherwise be blamed for a refusal that the plan allows.
+    pub(crate) fn restart_as_planned<'p>(
+        &self,
+        mut left: impl Iterator<Item = &'p Planned>,
+        injector: &mut Injector,
+    ) {
+        let Some(planned) = left.find(|planned| {
+            matches!(planned.action.kind(), Kind::Kill | Kind::PowerLoss)
+                && planned
+                    .order
+                    .iter()
+                    .any(|node| self.unrestarted.lock().contains(node))
+        }) else {
+            return;
+        };
+        let mut restart = planned.clone();
+        restart.action = Action::Kill(Kill { target: Role::All });
+        restart
+            .order
+            .retain(|node| self.run.plan.system.nodes.contains(node));
+        let target = self.run.cluster.backend.target();
+        nemesis::heal(injector, target, &|it| self.record(&it));
+        self.record(&injector.begin(&restart, None));
+        if let Some(killed) = injector.inject(restart.id, target) {
+            self.record(&killed);
+        }
+    }
+
     pub(crate) fn record(&self, fault: &Fault) {
         if fault.kind.parse().is_ok_and(Kind::may_excuse_exits) {
             self.run.cluster.logs.flush_assertions();
@@ -82,6 +115,19 @@ impl Faults<'_> {
                     places.flat_map(|(system, at)| system.log_files(self.run.folder, at)),
                 )
             });
+        }
+        match fault.kind.parse::<Kind>() {
+            Ok(kind) if kind.may_need_restart() => {
+                self.unrestarted.lock().extend(fault.targets.clone())
+            }
+            Ok(Kind::Kill | Kind::PowerLoss | Kind::Restart)
+                if fault.phase == FaultPhase::Inject =>
+            {
+                self.unrestarted
+                    .lock()
+                    .retain(|node| !fault.targets.contains(node));
+            }
+            _ => {}
         }
         let mut active = self.active.lock();
         let now = Instant::now();

@@ -48,6 +48,11 @@ impl Injection<'_> {
         let (_, schedule) = self.run.plan.schedule.split_at_first_start();
         let never_begun = self.follow(&schedule, start, injector, probes, boots);
         *self.run.clients.sides.lock() = None;
+        if self.run.election_ms().is_some() && self.run.signal.phase() == Phase::Heal {
+            let left = (schedule.faults.iter())
+                .filter(|it| never_begun.iter().any(|fault| fault.id == it.id));
+            self.faults.restart_as_planned(left, injector);
+        }
         if let Some(census) = disks::take_census(target) {
             self.run.note(FileOperations(census));
         }
