@@ -122,8 +122,9 @@ fn a_failed_image_names_its_window_and_keeps_its_directory() {
 }
 
 /// All copies of a record are unsynced when the store writes its header. The loss of one is enough to fail.
+/// `exactly_the_needed_changes_stay` tests the shrinking without a cluster.
 #[test]
-#[ignore = "slow, in CI"]
+#[ignore = "slow"]
 fn a_reordering_shrinks_to_one_lost_write_and_the_one_that_overtook_it() {
     let window = "{ crash = 'power-loss', reorder = 'only-last', after = 'write db', before = 'fsync db', activity = 'serving' }";
     let Some(engine) = FileStore::of_pages(window, "") else {

@@ -164,8 +164,9 @@ fn a_moment_that_cannot_be_reached_is_an_error_with_its_reason() {
     fails("--until log:closed --gdb", 4, "debugged changed");
 }
 
-/// The steps of docs/debugging.md.
+/// The steps of docs/debugging.md. The other tests of this file try each in less time.
 #[test]
+#[ignore = "slow"]
 fn an_ordinary_failure_leads_to_the_function_that_breaks_a_rule() {
     if !can_debug() {
         return;

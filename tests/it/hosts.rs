@@ -117,23 +117,19 @@ fn a_run_on_hosts_is_valid_with_a_kill_a_pause_and_a_partition_in_force() {
     whitewater(&["check", text(&run)]).expect(0);
 }
 
-/// Covers definitions with files, companion programs, preparation steps, a user or a start order,
-/// and one without any.
 #[test]
 #[ignore = "slow, in CI"]
-fn real_systems_run_on_hosts() {
-    let Some(lab) = Lab::new(3) else {
-        return;
-    };
-    let _lock = cluster_lock();
-    // Each row has a required path, a system, hosts and options.
-    let rows: [(&str, &str, &str, &[&str]); 4] = [
-        (
-            "/usr/bin/etcd",
-            "etcd",
-            "h1,h2,h3",
-            &["--faults", "kill,partition"],
-        ),
+fn etcd_runs_on_hosts() {
+    let faults = ["--faults", "kill,partition"];
+    run_real_systems(&[("/usr/bin/etcd", "etcd", "h1,h2,h3", &faults)]);
+}
+
+/// Unlike that of etcd above, their definitions have files, companion programs, preparation steps,
+/// a user or a start order.
+#[test]
+#[ignore = "slow"]
+fn databases_run_on_hosts() {
+    run_real_systems(&[
         (
             "/usr/bin/redis-sentinel",
             "redis",
@@ -157,8 +153,16 @@ fn real_systems_run_on_hosts() {
                 "--system-option=tls=on",
             ],
         ),
-    ];
-    for (needed, system, hosts, args) in rows {
+    ]);
+}
+
+/// Each row has a required path, a system, hosts and options.
+fn run_real_systems(rows: &[(&str, &str, &str, &[&str])]) {
+    let Some(lab) = Lab::new(3) else {
+        return;
+    };
+    let _lock = cluster_lock();
+    for &(needed, system, hosts, args) in rows {
         if !Path::new(needed).exists() {
             skip(Lacks::Program, format!("{system} on hosts needs {needed}"));
             continue;

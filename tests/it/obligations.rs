@@ -1,6 +1,7 @@
 //! A run is valid only if it has demonstrated all that its plan obliges it to.
 
 use std::fs;
+use std::iter::repeat_n;
 use std::os::unix::fs::symlink;
 use std::thread;
 
@@ -13,28 +14,31 @@ fn run(left_out: &[&str], flaw: &str) -> Output {
     FlawedStore::new(&without(left_out), KILL_AND_END).test(RUN, flaw)
 }
 
-#[test]
-#[ignore = "slow, in CI"]
-fn no_broken_server_is_valid_under_any_incomplete_definition() {
+const FLAWS: [&str; 6] = [
+    "loses-all",
+    "answers-no-reads",
+    "ignores-writes",
+    "never-replicates",
+    "never-joins",
+    "crashes-once",
+];
+
+/// Leaves out each part of the definition in turn, and tries so many of the flaws with it.
+fn expect_no_pass(flaws_per_part: usize) {
     if !there_is("python3", "--version") {
         return;
     }
     run(&[], "none").expect(0);
-    let flaws = [
-        "loses-all",
-        "answers-no-reads",
-        "ignores-writes",
-        "never-replicates",
-        "never-joins",
-        "crashes-once",
-    ];
     let parts = DEFINITION
         .lines()
         .filter_map(|line| Some(line.split_once(" # ")?.1));
-    for part in parts.chain(["nothing"]) {
-        // They mostly wait.
+    let parts = parts.chain(["nothing"]);
+    let parts = parts.flat_map(|part| repeat_n(part, flaws_per_part));
+    let cases = Vec::from_iter(parts.zip(FLAWS.iter().cycle()));
+    // They mostly wait.
+    for batch in cases.chunks(FLAWS.len()) {
         thread::scope(|scope| {
-            for flaw in flaws {
+            for (part, flaw) in batch {
                 scope.spawn(move || {
                     let output = run(&[part], flaw);
                     assert!(
@@ -45,6 +49,19 @@ fn no_broken_server_is_valid_under_any_incomplete_definition() {
             }
         });
     }
+}
+
+#[test]
+#[ignore = "slow, in CI"]
+fn each_incomplete_definition_still_rejects_a_broken_server() {
+    expect_no_pass(1);
+}
+
+/// The test above tries a sample of these.
+#[test]
+#[ignore = "slow"]
+fn no_broken_server_is_valid_under_any_incomplete_definition() {
+    expect_no_pass(FLAWS.len());
 }
 
 #[test]
