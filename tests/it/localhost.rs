@@ -83,7 +83,7 @@ fn fail_over(mode: &str) {
         return;
     };
     let _lock = cluster_lock();
-    let schedule = "[[schedule]]\nat = '200ms'\nfault = 'reset-connections'\ntarget = 'leader'\nfor = '100ms'\n\
+    let schedule = "[[schedule]]\nat = '200ms'\nfault = 'reset-connections'\ntarget = 'leader'\nfor = '5s'\nuntil = ['5 ok operations']\n\
         [[schedule]]\nat = '1s'\nfault = 'partition'\nshape = 'leader-alone'\nfor = '6s'";
     fs::write(project.path("schedule.toml"), schedule).unwrap();
     let options = format!(
