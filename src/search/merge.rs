@@ -62,7 +62,7 @@ pub(crate) fn inputs<'a>(sources: impl IntoIterator<Item = &'a String>) -> Vec<P
 }
 
 /// Creates the folder, or a numbered one beside it if the merge could overwrite something in it.
-pub(crate) fn create_folder(out: &Path, writes_junit: bool) -> Result<PathBuf, StoreError> {
+pub(crate) fn create_folder(out: &Path, writes_junit: bool) -> Result<PathBuf> {
     let is_written = |name: &str| match name {
         SUMMARY_FILE | PLANS_FOLDER | "summary.txt" | "report.html" => true,
         "junit.xml" => writes_junit,
@@ -70,11 +70,18 @@ pub(crate) fn create_folder(out: &Path, writes_junit: bool) -> Result<PathBuf, S
     };
     let mut entries = out.read_dir().into_iter().flatten().flatten();
     let is_in_use = entries.any(|it| is_written(&it.file_name().to_string_lossy()));
-    match (is_in_use, out.parent().zip(out.file_name())) {
+    let created = match (is_in_use, out.parent().zip(out.file_name())) {
         (false, _) => store::create_store(out).map(|()| out.to_owned()),
         (true, Some((parent, name))) => store::create_unique(parent, &name.to_string_lossy()),
         (true, None) => store::create_unique(out, "merged"),
-    }
+    };
+    created.map_err(|error| match error {
+        StoreError::Io { path, source, .. } => {
+            Error::failed(format!("failed to create {}: {source}", path.display()))
+                .with_hint("choose another place with --out DIR")
+        }
+        other => other.into(),
+    })
 }
 
 /// Joins campaigns. Missing and unfinished shards of any night become problems, so the result is

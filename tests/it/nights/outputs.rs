@@ -59,6 +59,9 @@ fn no_command_overwrites_what_it_reads() {
     ] {
         sh(here, line).expect(2).says(&["would both write to"]);
     }
+    sh(here, "whitewater merge runs --out /proc/merged")
+        .expect(4)
+        .says(&["failed to create /proc/merged", "--out DIR"]);
 }
 
 #[test]
