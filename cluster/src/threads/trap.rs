@@ -8,7 +8,7 @@ use std::fs::{File, OpenOptions};
 use std::io;
 use std::os::unix::fs::FileExt;
 use std::os::unix::thread::JoinHandleExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Once, mpsc};
 use std::thread::{self, JoinHandle};
@@ -255,6 +255,12 @@ impl Tracer {
         (!status.state.starts_with(['Z', 'X'])).then_some(status)
     }
 
+    fn is_child(&self, tracee: Pid) -> bool {
+        // Every stop comes here, and a status takes far longer to read.
+        let is_thread = Path::new(&format!("/proc/{}/task/{tracee}", self.process)).exists();
+        !is_thread && self.status(tracee).is_some()
+    }
+
     /// Lets the threads run, and holds the first that meets a breakpoint from this moment on.
     fn follow(&mut self, holds_from: Instant) {
         while !self.flags.is_over.load(Ordering::SeqCst) {
@@ -275,10 +281,7 @@ impl Tracer {
                 Ok(())
             }
             // A child has a copy of the breakpoints.
-            _ if self
-                .status(thread)
-                .is_some_and(|it| it.tgid != self.process.as_raw()) =>
-            {
+            _ if self.is_child(thread) => {
                 self.tracees.remove(&thread);
                 let _ = memory_of(thread).map(|memory| self.restore(&memory, |_| true));
                 ptrace::detach(thread, 0)
