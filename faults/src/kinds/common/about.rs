@@ -222,7 +222,7 @@ impl Kind {
 
     /// Returns whether a correct node may instead keep running, and refuse to serve until it is restarted.
     pub fn may_need_restart(self) -> bool {
-        matches!(self, Kind::IoError | Kind::DiskFull)
+        matches!(self, Kind::IoError | Kind::DiskFull | Kind::FdLimit)
     }
 
     /// Returns whether a correct node may exit under this fault, or is made to at a failpoint.

@@ -221,9 +221,11 @@ fn errors_hit_a_rare_file_operation_as_often_as_a_frequent_one() {
 }
 
 #[test]
-fn a_node_that_refuses_service_after_a_disk_error_is_restarted() {
-    let kinds = [Kind::DiskFull, Kind::IoError, Kind::Kill, Kind::Partition];
-    let (kinds, mut errors) = (BTreeMap::from(kinds.map(|kind| (kind, 1))), 0);
+fn a_node_that_refuses_service_after_a_failed_file_operation_is_restarted() {
+    let failing = [Kind::DiskFull, Kind::IoError, Kind::FdLimit];
+    let kinds = failing.into_iter().chain([Kind::Kill, Kind::Partition]);
+    let kinds = BTreeMap::from_iter(kinds.map(|kind| (kind, 1)));
+    let mut errors = Vec::new();
     for seed in 0..100 {
         let faults = drawn(seed, &kinds, &Group::only(&names("a b c"))).faults;
         for (place, error) in faults.iter().enumerate() {
@@ -231,14 +233,14 @@ fn a_node_that_refuses_service_after_a_disk_error_is_restarted() {
                 later.action == Action::Kill(Kill { target: Role::All })
                     || later.action.kind() == Kind::Kill && later.order[0] == error.order[0]
             };
-            if error.action.kind().may_need_restart() {
+            if failing.contains(&error.action.kind()) {
                 assert!(
                     faults[place..].iter().any(restarts),
                     "seed {seed}: {error:?}"
                 );
-                errors += 1;
+                errors.push(error.action.kind());
             }
         }
     }
-    assert!(errors > 100, "{errors}");
+    assert!(errors.len() > 100 && failing.iter().all(|kind| errors.contains(kind)));
 }

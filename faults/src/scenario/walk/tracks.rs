@@ -51,7 +51,7 @@ tracks! {
     MORE_MEMBERS = 20 % members, with |kind| kind == Kind::MemberChange, if has_majority;
     COMMANDS = 55 % commands, with Kind::needs_commands, if |script| !script.staging.commands.is_empty();
     CRASHES = 30 % crashes, with |kind| kind.fires() && (kind.ends_nodes() || kind.needs_failpoints()), if |_| true;
-    ERRORS = 25 % errors, with Kind::may_need_restart, if |_| true;
+    ERRORS = 25 % errors, with |kind| kind.may_need_restart() && kind.needs_disk(), if |_| true;
     RESTARTS = 10 % restarts, with stops_node, if |_| true;
     EVERYONE = 15 % everyone, with stops_node, if |_| true;
     THREADS = 25 % threads, with Kind::needs_threads, if |_| true;

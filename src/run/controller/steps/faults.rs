@@ -64,7 +64,7 @@ impl Faults<'_> {
         self.run.cluster.backend.await_restarts()
     }
 
-    /// Restarts the nodes after an error of their disks, if a run was stopped before one of these faults could do that.
+    /// Restarts the nodes after their file operations have failed, if a run was stopped before one of these faults could do that.
     /// They would otherwise be blamed for a refusal that the plan allows.
     pub(crate) fn restart_as_planned<'p>(
         &self,
