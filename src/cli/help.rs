@@ -49,7 +49,7 @@ const PLAN: &[Group] = &[
     (
         "Workload",
         "workload clients rate timeout keys ops-per-key values reads value-bytes large-values \
-         txn-steps txn-read-only txn-keys client-option tests test-limit",
+         preload txn-steps txn-read-only txn-keys client-option tests test-limit",
     ),
     (
         "Faults",
@@ -153,7 +153,7 @@ const GUIDES: &[Guide] = &[
 /// The defaults of `run` that a campaign replaces, unless it has `--fixed`.
 const CAMPAIGN_DEFAULTS: &[(&str, &str)] = &[
     (
-        "clients rate timeout keys ops-per-key values reads value-bytes large-values",
+        "clients rate timeout keys ops-per-key values reads value-bytes large-values preload",
         "varies from run to run",
     ),
     (

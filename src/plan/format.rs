@@ -220,6 +220,9 @@ pub struct WorkloadPlan {
     /// Some values are sent with a padding of up to this many bytes.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) large_value_bytes: u64,
+    /// How many updates fill the system before the first fault.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) preload_updates: u64,
     /// The optional operations that are not generated, such as `cas`.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) left_out: BTreeSet<String>,
@@ -393,6 +396,7 @@ impl Default for WorkloadPlan {
             transactions: TransactionOptions::default(),
             mix: Mix::default(),
             large_value_bytes: 0,
+            preload_updates: 0,
             left_out: BTreeSet::new(),
         }
     }

@@ -24,6 +24,11 @@ fn validate_mix(plan: &Plan) -> Result<(), PlanError> {
             "--large-values needs the workload register or kv, and a system with a client",
         ));
     }
+    if plan.workload.preload_updates > 0 && (plan.maelstrom.is_some() || plan.has_only_tests()) {
+        return Err(PlanError::new(
+            "--preload needs a system with a definition and a client",
+        ));
+    }
     type Suits = fn(&&WorkloadKind) -> bool;
     let (option, suits): (_, Suits) = match kinds::find(name) {
         Some(it) if mix.read_percent.is_some() && !it.has_mix() => ("--reads", |it| it.has_mix()),

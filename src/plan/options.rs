@@ -165,6 +165,9 @@ pub(crate) struct PlanArgs {
     /// on a system that stores text [default: 0]
     #[arg(long, value_name = "SIZE", value_parser = size_bytes)]
     pub large_values: Option<u64>,
+    /// Fill the system with this many updates, on many keys, before the first fault [default: 0]
+    #[arg(long, value_name = "N")]
+    pub preload: Option<u64>,
     /// How its transactions are drawn.
     #[command(flatten)]
     pub transactions: TransactionArgs,
@@ -399,6 +402,7 @@ fn overlay_workload(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError> {
     workload.mix.read_percent = args.mix.reads.or(workload.mix.read_percent);
     set(&mut workload.mix.value_bytes, args.mix.value_bytes);
     set(&mut workload.large_value_bytes, args.large_values);
+    set(&mut workload.preload_updates, args.preload);
     let (drawn, typed) = (&mut workload.transactions, &args.transactions);
     if let Some((min, max)) = typed.txn_steps {
         (drawn.steps_min, drawn.steps_max) = (min, max);

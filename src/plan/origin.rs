@@ -34,6 +34,7 @@ const OPTIONS: &[(&str, &str, Option<&str>)] = &[
     ("workload.mix.read_percent", "--reads", None),
     ("workload.mix.value_bytes", "--value-bytes", None),
     ("workload.large_value_bytes", "--large-values", None),
+    ("workload.preload_updates", "--preload", None),
     ("workload.timeout_ms", "--timeout", None),
     ("workload.transactions", "--txn-steps", None),
     ("tests.at_once", "--clients", None),

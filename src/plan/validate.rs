@@ -82,6 +82,11 @@ impl Plan {
                 self.workload.large_value_bytes,
                 0..=4 << 20,
             ),
+            (
+                "workload.preload_updates",
+                self.workload.preload_updates,
+                0..=10_000_000,
+            ),
             ("workload.timeout_ms", self.workload.timeout_ms, 1..=600_000),
             (
                 "faults.interval_ms",

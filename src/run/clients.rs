@@ -11,6 +11,7 @@ pub(crate) mod tally;
 #[cfg(test)]
 mod tests;
 
+use std::num::NonZeroU64;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock, mpsc};
 use std::time::Duration;
@@ -45,6 +46,9 @@ const DRAWS_MAX: u32 = 10_000;
 /// How many operations in a row a client leaves out when it needs one of a certain sort.
 const SKIPPED_MAX: usize = 20;
 
+/// During the preload, a key lives for so many drawn operations. Some keys are thus overwritten or deleted.
+const PRELOADED_LIFE: Option<NonZeroU64> = NonZeroU64::new(4);
+
 /// What all clients of a run share with each other and with the controller.
 pub(crate) struct Clients<'a> {
     plan: &'a Plan,
@@ -65,6 +69,8 @@ pub(crate) struct Clients<'a> {
     pub disturbed: AtomicBool,
     /// Whether they begin no operation, so that the replicas can be compared.
     is_held: AtomicBool,
+    /// Whether they make only updates, as fast as they can.
+    is_preloading: AtomicBool,
     /// How many generated operations are in flight.
     pub in_flight: AtomicU64,
     /// The partition that says where operations go, if one is in force.
@@ -102,6 +108,8 @@ impl<'a> Clients<'a> {
         recorder: &'a Recorder,
         clock: Clock,
     ) -> Self {
+        let is_preloading = plan.workload.preload_updates > 0;
+        (load.keys).shorten_lives(PRELOADED_LIFE.filter(|_| is_preloading));
         Clients {
             plan,
             load,
@@ -116,6 +124,7 @@ impl<'a> Clients<'a> {
             are_steered: plan.steers_clients(),
             disturbed: AtomicBool::default(),
             is_held: AtomicBool::default(),
+            is_preloading: is_preloading.into(),
             in_flight: AtomicU64::default(),
             sides: Mutex::default(),
             rations: Rations::default(),
@@ -133,6 +142,12 @@ impl<'a> Clients<'a> {
     pub(crate) fn continue_after(&self, process: u64) {
         let first = (process + 1).next_multiple_of(self.count.into());
         self.first_process.store(first, Ordering::Relaxed);
+    }
+
+    /// Lets the clients go on with the plan's rate, operations and keys.
+    pub(crate) fn end_preload(&self) {
+        self.is_preloading.store(false, Ordering::Relaxed);
+        self.load.keys.shorten_lives(None);
     }
 
     /// Makes the clients idle, or lets them go on. Returns whether they were idle.
@@ -276,7 +291,10 @@ impl ClientLoop {
                         self.operate(all, &read).await?;
                         continue;
                     }
-                    if let Some(arrivals) = &mut arrivals
+                    let is_preloading = all.is_preloading.load(Ordering::Relaxed);
+                    if is_preloading {
+                        arrivals.iter_mut().for_each(Arrivals::skip_overdue);
+                    } else if let Some(arrivals) = &mut arrivals
                         && !arrivals.wait(all, &mut *self.client).await
                     {
                         continue;
@@ -284,7 +302,7 @@ impl ClientLoop {
                     if !self.sit_out(all, || all.is_held()).await || all.are_rationed() {
                         continue;
                     }
-                    let drawn = match std::mem::take(&mut is_stuck) {
+                    let drawn = match std::mem::take(&mut is_stuck) || is_preloading {
                         // Operations that time out are few, and the check of liveness needs each node
                         // to be asked for updates.
                         true => self.draw_fitting(all, |drawn| !all.load.workload.is_read(drawn)),

@@ -48,7 +48,7 @@ pub(crate) fn explain(
     search.remove_faults(REMOVED_PERCENT, LONG_PLAN_PERCENT);
     for step in [
         steps::less_time,
-        controls::short_values,
+        controls::less_data,
         controls::usual_settings,
         controls::weaker_faults,
     ] {

@@ -482,6 +482,7 @@ pub(super) fn as_options(plan: &Plan) -> String {
         ("ops-per-key", load.ops_per_key),
         ("value-bytes", load.mix.value_bytes),
         ("large-values", load.large_value_bytes),
+        ("preload", load.preload_updates),
     ];
     let given = numbers.iter().filter(|(_, number)| *number > 0);
     let mut words: Vec<String> = given

@@ -61,6 +61,7 @@ impl Boot {
     /// Returns what is left to do of a plan. The stored plan is whole, so that a replay records anew.
     pub(crate) fn rest_of(&self, mut plan: Plan) -> Plan {
         (plan.schedule, plan.duration_ms) = (Default::default(), 1);
+        plan.workload.preload_updates = 0;
         plan.images.take_if(|_| !self.is_recorded);
         plan.faults.kinds.clear();
         plan.faults.must_have.clear();

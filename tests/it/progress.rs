@@ -149,6 +149,25 @@ fn a_register_without_kv_gets_large_values_and_must_keep_them_whole() {
 
 #[test]
 #[ignore = "slow, in CI"]
+fn a_preload_precedes_the_first_fault_and_is_read_back() {
+    if !has_namespaces() || !there_is("python3", "--version") {
+        return;
+    }
+    let store = FlawedStore::new(DEFINITION, KILL_AND_END);
+    let run = |options: &str, flaw| store.test(&format!("run --time 60s {options}"), flaw);
+    run("--preload 100", "none").expect(0);
+    run("--preload 0", "loads-few-keys").expect(0);
+    run("--preload 100", "loads-few-keys")
+        .expect(1)
+        .says(&["lost write"]);
+    let stuck = run("--preload 100 --recovery-limit 2s", "fills-up");
+    let stuck = stuck.says(&["the preload ended after", "of 100 updates"]);
+    // On a stalled machine, the verdict is unknown.
+    assert!(matches!(stuck.status.code(), Some(1 | 3)), "{stuck}");
+}
+
+#[test]
+#[ignore = "slow, in CI"]
 fn a_fault_hits_a_node_that_is_still_shutting_down() {
     if !has_namespaces() || !there_is("python3", "--version") {
         return;

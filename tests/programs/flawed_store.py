@@ -15,6 +15,8 @@ import zlib
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
+KEYS_MAX = 20
+
 flaw, name, address, shared = sys.argv[1:]
 with open("starts", "a") as starts:
     life = starts.tell()
@@ -35,6 +37,9 @@ def load():
         (data / "probes").touch()
     if flaw.endswith("loses-all"):
         for file in data.iterdir():
+            file.unlink()
+    if flaw == "loads-few-keys":
+        for file in sorted(data.glob("k*"))[KEYS_MAX:]:
             file.unlink()
     if flaw == "cannot-start" or (flaw == "crashes-once" and life == 1):
         raise IndexError(f"no entry {time.time_ns()}")
@@ -116,6 +121,8 @@ def answer(path, value):
     if value is not None:
         if flaw == "takes-only-numbers" and not value.isdigit():
             return 503, "not a number"
+        if flaw == "fills-up" and len(list(data.glob("k*"))) >= KEYS_MAX:
+            return 503, "full"
         if flaw == "cuts-long-values":
             value = value[:10_000]
         journal()

@@ -1,5 +1,6 @@
 //! The keys in use.
 
+use std::num::NonZeroU64;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use histories::Value;
@@ -16,6 +17,8 @@ pub struct KeyRing {
     /// Operations begun on each slot.
     begun: Vec<AtomicU64>,
     ops_per_key: u64,
+    /// How many operations each counts for.
+    weight: AtomicU64,
     is_numbered: bool,
 }
 
@@ -28,6 +31,7 @@ impl KeyRing {
         KeyRing {
             begun,
             ops_per_key: ops_per_key.max(1),
+            weight: AtomicU64::new(1),
             is_numbered: false,
         }
     }
@@ -55,9 +59,16 @@ impl KeyRing {
     /// Returns the current key of `slot` (modulo the number of slots) and counts one operation.
     pub fn take(&self, slot: u64) -> Value {
         let slot = slot % self.slots();
-        // Relaxed is enough: no other memory depends on this counter.
-        let begun = self.begun[slot as usize].fetch_add(1, Ordering::Relaxed);
+        // Relaxed is enough: no other memory depends on these counters.
+        let weight = self.weight.load(Ordering::Relaxed);
+        let begun = self.begun[slot as usize].fetch_add(weight, Ordering::Relaxed);
         self.key(slot, begun / self.ops_per_key)
+    }
+
+    /// Retires keys after at most so many operations from now on, or with `None` after the usual number.
+    pub fn shorten_lives(&self, operations: Option<NonZeroU64>) {
+        let weight = operations.map_or(1, |most| self.ops_per_key.div_ceil(most.get()));
+        self.weight.store(weight, Ordering::Relaxed);
     }
 
     /// Returns the current key of `slot` without counting an operation.
@@ -143,6 +154,25 @@ mod tests {
         assert_eq!(texts(&ring.used(10)), ["k0-2", "k1-0", "k0-1", "k0-0"]);
         assert_eq!(texts(&ring.used(3)), ["k0-2", "k1-0", "k0-1"]);
         assert!(ring.used(0).is_empty());
+    }
+
+    #[test]
+    fn shortened_lives_skip_no_key_and_end_when_asked() {
+        for (usual, most) in (1..=12).flat_map(|usual| (1..=5).map(move |most| (usual, most))) {
+            let ring = KeyRing::new(1, usual);
+            let take = |count| Vec::from_iter((0..count).map(|_| ring.take(0)));
+            let lives = |keys: &[Value]| {
+                Vec::from_iter(keys.chunk_by(Value::eq).map(|life| life.len() as u64))
+            };
+            ring.shorten_lives(NonZeroU64::new(most));
+            let taken = take(30);
+            let (short, used) = (lives(&taken), ring.used(usize::MAX));
+            assert!(short.iter().all(|life| *life <= most), "{usual} {most}");
+            assert_eq!(taken[29], ring.key(0, short.len() as u64 - 1));
+            assert!(taken.iter().all(|key| used.contains(key)));
+            ring.shorten_lives(None);
+            assert_eq!(lives(&take(3 * usual))[1], usual);
+        }
     }
 
     #[test]

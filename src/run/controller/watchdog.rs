@@ -38,7 +38,7 @@ impl Watchdog {
             // The final reads may take twice as long as the run.
             3 * plan.duration_ms * stretch,
             load.settle_ms,
-            2 * load.timeout_ms,
+            (2 + load.preload_updates) * load.timeout_ms,
             // For an update, joins, probes, answers and reads.
             6 * plan.recovery_limit(0).wait_ms(),
             // Scenarios may wait that long in several outages.

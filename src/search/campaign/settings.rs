@@ -24,7 +24,7 @@ const LEAST_WRITING_RATES: (u64, u64) = (40, 150);
 const WRITING_RATE_MAX: u64 = 1_000;
 const WALK_WRITING_RATES: (u64, u64) = (15, 120);
 /// The largest value is a little above 1 MiB, the most common limit of a batch or a message.
-const LARGE_VALUE_BYTES: [u64; 6] = [0, 0, 0, 0, 0, 1_280 << 10];
+pub(super) const LARGE_VALUE_BYTES: u64 = 1_280 << 10;
 /// Each client program is a process, often of an interpreter. More would starve the nodes.
 const CLIENT_PROGRAMS_MAX: u64 = 10;
 
@@ -314,7 +314,7 @@ pub(super) fn vary_load(
             "large values",
             &typed.large_values,
             large,
-            &LARGE_VALUE_BYTES,
+            &[0, 0, 0, 0, 0, LARGE_VALUE_BYTES],
         );
     }
     let clients_max = if needs.has_client_programs {

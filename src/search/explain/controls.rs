@@ -28,7 +28,7 @@ pub(super) fn all(plan: &Plan, original: &Original) -> Vec<Control> {
             change: Change::NoFaults,
         });
     }
-    controls.extend(without_large_values(plan));
+    controls.extend(with_less_data(plan));
     // Only a failure without faults is likely to lie in one operation.
     let operations = original
         .optional_operations
@@ -67,15 +67,22 @@ pub(super) fn weaker_faults(plan: &Plan, original: &Original) -> Vec<Plan> {
 }
 
 /// A step of the search.
-pub(super) fn short_values(plan: &Plan, _: &Original) -> Vec<Plan> {
-    Vec::from_iter(without_large_values(plan).map(|control| control.plan))
+pub(super) fn less_data(plan: &Plan, _: &Original) -> Vec<Plan> {
+    Vec::from_iter(with_less_data(plan).map(|control| control.plan))
 }
 
-fn without_large_values(plan: &Plan) -> Option<Control> {
-    (plan.workload.large_value_bytes > 0).then(|| Control {
-        plan: changed(plan, |plan| plan.workload.large_value_bytes = 0),
-        change: Change::WithoutLargeValues,
-    })
+fn with_less_data(plan: &Plan) -> impl Iterator<Item = Control> {
+    let controls = [
+        Control {
+            plan: changed(plan, |plan| plan.workload.preload_updates = 0),
+            change: Change::WithoutPreload,
+        },
+        Control {
+            plan: changed(plan, |plan| plan.workload.large_value_bytes = 0),
+            change: Change::WithoutLargeValues,
+        },
+    ];
+    (controls.into_iter()).filter(|control| control.plan.workload != plan.workload)
 }
 
 /// A step of the search: all varied settings at their defaults, or all but one, or one.

@@ -94,6 +94,7 @@ pub(crate) enum Change {
     Without { fault: usize },
     WithoutOperation { operation: String },
     WithoutLargeValues,
+    WithoutPreload,
     Weaker { fault: usize, instead: String },
     Default { option: String, value: String },
 }
@@ -101,10 +102,10 @@ pub(crate) enum Change {
 impl Change {
     /// Returns whether it leaves the faults as they are.
     fn is_of_settings(&self) -> bool {
-        use Change::{Default, WithoutLargeValues, WithoutOperation};
+        use Change::{Default, WithoutLargeValues, WithoutOperation, WithoutPreload};
         matches!(
             self,
-            Default { .. } | WithoutOperation { .. } | WithoutLargeValues
+            Default { .. } | WithoutOperation { .. } | WithoutLargeValues | WithoutPreload
         )
     }
 }
@@ -313,6 +314,7 @@ impl Explanation {
             Change::NoFaults => "without faults".to_owned(),
             Change::WithoutOperation { operation } => format!("without the operation {operation}"),
             Change::WithoutLargeValues => "without large values".to_owned(),
+            Change::WithoutPreload => "without the preload".to_owned(),
             Change::Without { fault } => format!("without ({})", fault + 1),
             Change::Weaker { instead, .. } if self.faults.len() == 1 => format!("with {instead}"),
             Change::Weaker { fault, instead } => format!("with {instead} as ({})", fault + 1),

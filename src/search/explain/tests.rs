@@ -177,21 +177,20 @@ fn a_plan_that_has_failed_is_kept_whenever_the_time_ends() {
 }
 
 #[test]
-fn large_values_stay_only_in_a_plan_that_needs_them() {
-    let original = original(&["--faults", "kill", "--large-values", "1MiB"], 1);
-    for are_needed in [true, false] {
-        let found = explained(&original, |plan| {
-            Some(!are_needed || plan.workload.large_value_bytes > 0)
-        })
-        .unwrap();
-        let kept = Plan::parse(&found.plan).unwrap().workload.large_value_bytes;
-        assert_eq!(kept > 0, are_needed);
-        assert_eq!(
-            found
-                .sentence
-                .contains("not without large values (0 of 10)"),
-            are_needed
-        );
+fn large_values_and_a_preload_stay_only_in_a_plan_that_needs_them() {
+    let options = ["--faults=kill", "--large-values=1MiB", "--preload=500"];
+    let original = original(&options, 1);
+    let data = |plan: &Plan| {
+        let load = &plan.workload;
+        [load.large_value_bytes > 0, load.preload_updates > 0]
+    };
+    for needed in [[false, false], [true, false], [false, true], [true, true]] {
+        let fails = |plan: &Plan| Some((0..2).all(|at| !needed[at] || data(plan)[at]));
+        let found = explained(&original, fails).unwrap();
+        assert_eq!(data(&Plan::parse(&found.plan).unwrap()), needed);
+        let said = ["large values", "the preload"]
+            .map(|what| (found.sentence).contains(&format!("without {what} (0 of 10)")));
+        assert_eq!(said, needed, "{}", found.sentence);
     }
 }
 

@@ -1,6 +1,7 @@
 //! The beginning of a run: no fault comes before the cluster has served and replicated. A cluster
 //! that does neither is set up wrongly, and a fault would shift the blame to the system.
 
+use std::sync::atomic::Ordering;
 use std::sync::mpsc;
 use std::time::{Duration, Instant};
 
@@ -11,7 +12,7 @@ use crate::notes::groups::in_raft_group;
 use crate::plan::limits::RECOVERY_MIN_MS;
 use crate::run::monitors::replicas::{Probes, State};
 use crate::run::pace::Wait;
-use crate::units::ms;
+use crate::units::{amount, ms};
 
 /// The shortest polling interval while waiting for the first update. It grows with the wait.
 const POLL: Duration = Duration::from_millis(2);
@@ -76,8 +77,8 @@ impl Beginning<'_> {
         Ok(())
     }
 
-    /// Waits until an update has succeeded and reached every node. `replicas` has the states of each
-    /// group's nodes before the first operation.
+    /// Waits until an update has succeeded and reached every node, and for the preload. `replicas` has
+    /// the states of each group's nodes before the first operation.
     ///
     /// # Errors
     /// Fails if all updates fail, or a node does not replicate.
@@ -90,6 +91,7 @@ impl Beginning<'_> {
             has_served = self.run.clients.tally.has_served(),
             "waited for the first update"
         );
+        self.await_preload();
         let mut replicas = replicas
             .into_iter()
             .filter(|_| self.run.clients.tally.has_served());
@@ -108,6 +110,31 @@ impl Beginning<'_> {
             let why = "no leader could be inferred yet, so faults aimed at the leader hit a randomly chosen node";
             self.run.notifier.phase(why);
         }
+    }
+
+    /// Waits for the plan's updates for as long as any succeed.
+    fn await_preload(&self) {
+        let (wanted, clients) = (self.run.plan.workload.preload_updates, &self.run.clients);
+        if wanted == 0 {
+            return;
+        }
+        let updates = amount(wanted, "update");
+        self.run.notifier.phase(format!("preloading {updates}"));
+        let (limit_ms, is_over) = (self.service_limit_ms(), || self.run.is_over());
+        let done = || clients.tally.ok_writes.load(Ordering::Relaxed);
+        while let before = done()
+            && before < wanted
+            && !is_over()
+        {
+            let wait = Wait::up_to(limit_ms).every(POLL).unless(&is_over);
+            if !wait.until(|| done() > before) && !is_over() {
+                self.run.note_skip(&format!(
+                    "the preload ended after {before} of {updates}, since none succeeded for {limit_ms} ms"
+                ));
+                break;
+            }
+        }
+        clients.end_preload();
     }
 
     fn await_replication(&self, probes: &Probes<'_>, before: Vec<State>) -> Result<()> {

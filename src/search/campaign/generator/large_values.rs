@@ -11,9 +11,12 @@ use crate::notes::Note;
 use crate::notes::ending::LargeValues;
 use crate::plan::format::Plan;
 use crate::search::campaign::Doubt;
+use crate::search::campaign::settings::LARGE_VALUE_BYTES;
 
 /// The longest padding in that run. No limit on sizes refuses it.
 const PADDING_BYTES: u64 = 64;
+/// So many updates leave some hundred keys, and with large values several megabytes. That doubles the cost of a run.
+const PRELOADS: [u64; 6] = [0, 0, 0, 0, 0, 600];
 
 impl PlanGenerator {
     /// Returns the plan of that run, if the campaign needs one and has room for it.
@@ -48,6 +51,22 @@ impl PlanGenerator {
     /// Learns from any other run.
     pub(crate) fn learn_large_values(&mut self, history: Option<&History>) {
         self.has_read_large = self.has_read_large.max(has_read_back(history));
+    }
+
+    /// Lets some runs begin on much data. Large values make most of its bytes, where the system takes them.
+    pub(super) fn vary_preload(&mut self, plan: &mut Plan) {
+        if self.typed.preload.is_some() || plan.has_only_tests() {
+            return;
+        }
+        plan.workload.preload_updates = self.bags.deal("preload", &PRELOADS).unwrap_or(0);
+        if plan.workload.preload_updates > 0
+            && self.stores_text
+            && self.typed.large_values.is_none()
+            && plan.takes_large_values()
+            && plan.workload.values == "unique"
+        {
+            plan.workload.large_value_bytes = LARGE_VALUE_BYTES;
+        }
     }
 
     pub(super) fn remark_on_large_values(&self) -> Option<String> {

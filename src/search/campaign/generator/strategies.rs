@@ -160,7 +160,11 @@ impl PlanGenerator {
             true => Some(Writes),
             false => self.bags.deal("load", &WALK_LOADS),
         };
-        self.stage(drawn, vec![Scenario::Walk], load)
+        self.stage(drawn, vec![Scenario::Walk], load)?;
+        if load == Some(Writes) {
+            self.vary_preload(&mut drawn.plan);
+        }
+        Ok(())
     }
 
     /// Fills a run with the script that is most due, and the next ones with its load.

@@ -4,7 +4,7 @@ use super::*;
 
 #[test]
 fn the_first_run_has_all_named_kinds_and_later_runs_drop_optional_ones() {
-    let made = plans("--faults kill,pause,loss --require loss", 30);
+    let made = plans("--faults kill,pause,loss --require loss", 80);
     assert_eq!(
         kinds(&made[0]),
         [Kind::Kill, Kind::Pause, Kind::Loss].into()

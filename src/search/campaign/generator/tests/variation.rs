@@ -26,6 +26,10 @@ fn unset_options_vary_and_scenarios_rotate() {
         values(&made, |plan| plan.schedule.disturbs_first_start()),
         [false, true]
     );
+    assert_eq!(
+        values(&made, |plan| plan.workload.preload_updates),
+        [0, 600]
+    );
     assert_eq!(values(&made, |plan| plan.disk_faults), [false, true]);
     // Only dense runs have few settings to vary.
     assert!(values(&made, as_options).len() >= 45);
@@ -87,7 +91,7 @@ fn a_run_has_the_load_that_its_scenarios_need() {
 fn explicit_options_do_not_vary() {
     let load = "--nodes 7 --clients 3 --rate 77 --keys 9 --ops-per-key 11 --reads 5 --values few:2 --timeout 123ms";
     for plan in plans(
-        &format!("{load} --large-values 0 --system-option heartbeat-ms=100"),
+        &format!("{load} --large-values 0 --preload 0 --system-option heartbeat-ms=100"),
         12,
     ) {
         assert!(as_options(&plan).starts_with(load));
