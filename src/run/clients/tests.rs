@@ -1,9 +1,10 @@
 use std::pin::Pin;
 use std::sync::Arc;
+use std::time::Duration;
 
 use histories::{Header, Value};
 use tokio::time::sleep;
-use workloads::KeyRing;
+use workloads::{Client, KeyRing};
 
 use super::final_reads::FinalRead;
 use super::*;
