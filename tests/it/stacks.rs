@@ -125,9 +125,8 @@ fn a_healthy_run_has_stacks_only_on_request() {
     let _lock = cluster_lock();
     for request in [&[][..], &["--stacks"]] {
         let runs = store();
-        let args = [
-            "--nodes", "1", "--faults", "none", "--time", "1s", "--rate", "100",
-        ];
+        // At a limited rate, one node may answer each operation before the next begins.
+        let args = ["--nodes", "1", "--faults", "none", "--time", "1s"];
         run_in(runs.path(), &[&args[..], request].concat()).expect(0);
         let stacks = fs::read_to_string(only_run(runs.path()).join("stacks.txt"));
         assert_eq!(
