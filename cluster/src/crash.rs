@@ -188,7 +188,7 @@ const WORDINGS: [(&str, &[FaultError]); 9] = [
     (r"input/output error|\bi/o error|\bEIO\b|(?:errno|os error|error number)[ :=]*5\b", &[Io]),
     (r"no space left|ENOSPC|disk (?:is )?full|(?:not enough|insufficient|out of) (?:disk )?space|(?:errno|os error|error number)[ :=]*28\b", &[NoSpace]),
     (r"out.?of.?memory|insufficient memory|cannot allocate memory|memory allocation of|bad_alloc|\bMemoryError|ENOMEM|can't start new thread|pthread_create failed", &[NoMemory]),
-    (r"too many open files|no file descriptors available|EMFILE|(?:errno|os error|error number|object file: error)[ :=]*24\b", &[NoDescriptors]),
+    (r"too many open files|no file descriptors available|EMFILE|(?:errno|os error|error number|object file: error|runtime: \w+ failed with)[ :=]*24\b", &[NoDescriptors]),
     (r"no such host|name resolution|name or service not known|UnknownHost|gaierror|getaddrinfo|\bEAI_|server misbehaving|SERVFAIL|(?:cannot|could not|failed to|unable to) (?:resolve|look ?up|translate host)", &[NoName, Unreachable]),
     (r"connection (?:refused|reset|closed)|\bECONN|is unreachable|no route to host|timed out|i/o timeout|deadline exceeded|no leader", &[Unreachable]),
     (r"checksum|\bcrc|corrupt|damaged|truncated|malformed|unexpected ?(?:eof|end of)|bad magic|invalid database|no such file|ENOENT|FileNotFound", &[Damage]),

@@ -242,6 +242,11 @@ fn only_the_report_itself_names_an_error() {
         (format!("{zap}\npanic: no log{stack}"), true),
         (format!("{zap}\npanic: a gap{stack}"), false),
         (
+            format!("runtime: mmap: EIO\nfatal error: runtime: no heap{stack}"),
+            true,
+        ),
+        (format!("{zap}\nfatal error: a gap{stack}"), false),
+        (
             format!("panic: a gap{stack}\nsync: input/output error"),
             false,
         ),
@@ -288,6 +293,8 @@ fn each_runtime_words_an_error_in_its_own_way() {
         ("SIGBUS (bus error)", &[Io, NoSpace, Damage]),
         ("internal error: entered unreachable code", &[]),
         ("[Errno 57] in ratio error", &[]),
+        ("runtime: eventfd failed with 24", &[NoDescriptors]),
+        ("the test failed with 24 errors", &[]),
     ] {
         assert_eq!(Vec::from_iter(errors_in(text)), expected, "{text}");
     }
