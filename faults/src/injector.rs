@@ -311,6 +311,15 @@ impl Injector {
         replacements.map(|(node, replacement)| (replacement.fault, node))
     }
 
+    /// Returns whether all that is left to heal is the return of [outsiders](Self::outsiders), which needs a cluster that serves.
+    pub fn awaits_only_joins(&self) -> bool {
+        self.active().all(|(id, kind, targets)| {
+            let is_refused = |node: &Name| self.holds.not_readmitted.contains_key(node);
+            self.replacements().any(|(fault, _)| fault == id)
+                || kind == Kind::MemberChange && targets.iter().any(is_refused)
+        })
+    }
+
     /// Returns the IDs of the replacements whose new node has been started, of the change whose node is
     /// being readmitted, and of the restarts whose node is shutting down.
     pub fn transitions(&self) -> impl Iterator<Item = u64> {

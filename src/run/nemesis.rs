@@ -503,16 +503,15 @@ fn never_begun(planned: &Planned, why: String) -> Fault {
     }
 }
 
-/// Heals all active faults. Returns whether that succeeded, except for replacements. Those need a
-/// cluster that serves, so they get one attempt.
+/// Heals all active faults. Returns whether that succeeded, except for the return of members. That needs a
+/// cluster that serves, so it gets one attempt.
 pub(crate) fn heal(injector: &mut Injector, target: &dyn Target, record: &dyn Fn(Fault)) -> bool {
     (0..HEAL_ATTEMPTS_MAX).any(|_| {
         // Each is recorded at once, since the next may take long.
         for id in injector.healing_order() {
             injector.heal(id, target).into_iter().for_each(record);
         }
-        let is_replacing = |id| injector.replacements().any(|(fault, _)| fault == id);
-        injector.active().all(|(id, ..)| is_replacing(id))
+        injector.awaits_only_joins()
     })
 }
 

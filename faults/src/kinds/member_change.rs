@@ -169,7 +169,10 @@ impl FaultKind for MemberChange {
 /// Makes a node a voter again. `holds` keeps it in doubt until the cluster has confirmed that.
 pub(crate) fn readmit(node: &Name, site: &mut Site<'_>) -> Result<Value, TargetError> {
     site.holds.maybe_without_vote.insert(node.clone());
-    let report = site.change(node, Part::Voter, None, HEAL_WAIT_MS)?;
+    let report = site.change(node, Part::Voter, None, HEAL_WAIT_MS);
+    let report = report.inspect_err(|why| {
+        (site.holds.not_readmitted).insert(node.clone(), why.to_string());
+    })?;
     let reported = Reported::of(&report);
     if (reported.as_ref()).is_some_and(|list| list.confirms(node, Part::Voter)) {
         site.holds.maybe_without_vote.remove(node);

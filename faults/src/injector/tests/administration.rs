@@ -240,6 +240,20 @@ fn a_removed_node_rejoins_empty_in_the_order_of_its_system_wherever_that_is_inte
 }
 
 #[test]
+fn a_cluster_that_does_not_answer_has_outsiders_and_no_fault_that_failed_to_heal() {
+    let cluster = Fake::new(3);
+    let mut injector = injector(&cluster);
+    begin_and_inject(&mut injector, 1, removal(Role::One), &cluster);
+    assert!(!injector.awaits_only_joins());
+    cluster.fail_after(Some(0));
+    injector.heal_all(&cluster);
+    assert!(injector.awaits_only_joins() && injector.refusal_of("n1").is_some());
+    cluster.fail_after(None);
+    injector.heal_all(&cluster);
+    assert!(injector.is_calm() && injector.outsiders().next().is_none());
+}
+
+#[test]
 fn a_node_that_will_rejoin_empty_keeps_running_and_the_history_says_so() {
     let cluster = rejoining_empty(3, JoinOrder::StartFirst);
     let mut injector = injector(&cluster);

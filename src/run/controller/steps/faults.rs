@@ -47,8 +47,8 @@ impl Faults<'_> {
             .start_exited_nodes(&Vec::from_iter(replaced))
     }
 
-    /// Heals every fault and restarts the nodes that exited. A replacement may stay unfinished, since
-    /// it needs a cluster that serves, and whether it does is judged next.
+    /// Heals every fault and restarts the nodes that exited. A member may stay outside, since
+    /// its return needs a cluster that serves, and whether it does is judged next.
     pub(crate) fn heal(&self, injector: &mut Injector) -> Result<()> {
         self.run.notifier.phase("healing");
         let is_healed = nemesis::heal(injector, self.run.cluster.backend.target(), &|it| {
