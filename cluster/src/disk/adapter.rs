@@ -511,8 +511,8 @@ impl Filesystem for Adapter {
     }
 
     fn flush(&self, _: &Request, _: INodeNo, _: FileHandle, _: LockOwner, reply: ReplyEmpty) {
-        // We buffer nothing that a close would have to flush.
-        reply.ok();
+        // We buffer nothing that a close would have to flush. After this answer, the kernel no longer asks.
+        reply.error(fuser::Errno::ENOSYS);
     }
 
     fn release(

@@ -29,7 +29,7 @@ use crate::ptrace::{self, State};
 
 const BREAKPOINT: u8 = 0xcc;
 /// Each breakpoint costs two writes, and a stop if its line runs.
-const BREAKPOINTS_MAX: usize = 4_000;
+const BREAKPOINTS_MAX: usize = 1_500;
 /// Ends the tracer's wait. It is ignored by default, so its handler changes nothing else.
 const WAKE: Signal = Signal::SIGURG;
 /// A hold in one of these would stop the program at no line of its own.
@@ -354,7 +354,10 @@ impl Tracer {
 
     /// Waits until no thread can be between a breakpoint and its signal. The end of our thread then detaches them.
     fn leave(mut self) -> Option<HeldThread> {
-        self.restore(&self.memory, |_| true);
+        match self.held {
+            Some(_) => self.restore(&self.memory, Option::is_none),
+            None => self.restore(&self.memory, |_| true),
+        }
         let held = self.held.take().map(|(id, thread, line, since)| {
             let _ = ptrace::resume(id, 0);
             HeldThread {

@@ -23,11 +23,12 @@ use crate::run::system::probe::{RoleProbe, Silence, runtime};
 /// How often every node is asked.
 const POLL_MS: u64 = 100;
 /// Scenarios must react quickly to a new leader, so they poll this many times per election timeout,
-/// at least `POLL_MS_MIN` apart.
+/// within these bounds.
 const POLLS_PER_ELECTION: u64 = 8;
 const POLL_MS_MIN: u64 = 20;
+const POLL_MS_MAX: u64 = 250;
 /// How often they are asked while no fault waits for their roles, and their logs tell who leads.
-const RELAXED_PAUSE: Duration = Duration::from_millis(250);
+const RELAXED_PAUSE: Duration = Duration::from_millis(POLL_MS_MAX);
 /// How long a node still counts as leader after its last claim. Responses can be late, and
 /// elections take time.
 const LEADERLESS_AFTER: Duration = Duration::from_secs(1);
@@ -331,7 +332,7 @@ impl LeaderMonitor {
         on_change: &dyn Fn(Change<'_>),
     ) -> Result<()> {
         let poll_ms = election_ms.map_or(POLL_MS, |time_ms| {
-            (time_ms / POLLS_PER_ELECTION).clamp(POLL_MS_MIN, POLL_MS)
+            (time_ms / POLLS_PER_ELECTION).clamp(POLL_MS_MIN, POLL_MS_MAX)
         });
         let pause = pace.stretch(Duration::from_millis(poll_ms));
         let pause = if exact::is_inside() {

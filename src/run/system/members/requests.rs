@@ -1,13 +1,16 @@
 //! Changes members with the requests in a system's definition.
 
+use std::collections::btree_map::{BTreeMap, Entry};
 use std::time::{Duration, Instant};
 
 use basics::{Error, Result};
 use faults::Part;
 use faults::target::JoinOrder;
+use parking_lot::Mutex;
 use systems::Scope;
 use systems::definition::{MemberRequests, Probe};
 use tokio::net::TcpStream;
+use workloads::Pattern;
 
 use super::Ids;
 use super::{Attempt, Change, Evidence, Failed, Interface};
@@ -23,6 +26,8 @@ pub(super) struct Requests {
     system: System,
     /// Those of each node. Empty unless the system chooses its members' ids.
     ids: Vec<Ids>,
+    /// Each filled template for reading the list. Every poll needs them all, and they take long to compile.
+    patterns: Mutex<BTreeMap<String, Pattern>>,
 }
 
 impl Requests {
@@ -34,6 +39,7 @@ impl Requests {
             ids: with_id.map(|_| Ids::default()).collect(),
             requests: requests.clone(),
             system: system.clone(),
+            patterns: Mutex::default(),
         };
         for asked in nodes {
             requests.list_probe(asked)?;
@@ -58,10 +64,15 @@ impl Requests {
     /// Returns a node's part according to an answer to `list`.
     fn part_in(&self, list: &str, node: usize) -> Result<Part> {
         let scope = self.system.scope_asking(node, node)?;
-        let matches =
-            |template: &str| Ok::<_, Error>(scope.regex(template)?.regex().is_match(list));
+        let pattern = |template: &str| -> Result<Pattern> {
+            Ok(match self.patterns.lock().entry(scope.expand(template)?) {
+                Entry::Occupied(known) => known.get().clone(),
+                Entry::Vacant(new) => new.insert(scope.regex(template)?).clone(),
+            })
+        };
+        let matches = |template: &str| pattern(template).map(|it| it.regex().is_match(list));
         if let Some((template, ids)) = self.requests.member_id.as_ref().zip(self.ids.get(node))
-            && !ids.read(scope.regex(template)?.find(list))
+            && !ids.read(pattern(template)?.find(list))
         {
             return Ok(Part::Outside);
         }
