@@ -18,7 +18,7 @@ const BOOTS_FAIR_PERCENT: u64 = 55;
 /// down beside others.
 const RUN_PERCENT_MAX: u64 = 40;
 const RUNS_PER_PROCESSOR_MAX: u64 = 24;
-/// A run's estimate weighs as much as a measurement of this length.
+/// What a run has booked weighs as much as a measurement of this length. So the cost of its start is soon forgotten.
 const ESTIMATE_MS: u64 = 3_000;
 /// A machine is strained if it stalls a light thread or a sync for longer. That is well before a
 /// deadline is in doubt.
@@ -95,7 +95,8 @@ pub(crate) struct Usage {
 #[derive(Debug)]
 struct Run {
     demand: Demand,
-    estimate: u64,
+    /// Its estimate, and later its recent use.
+    recent: u64,
     age_ms: u64,
     processor_ms: u64,
     is_ready: bool,
@@ -107,8 +108,7 @@ impl Run {
     }
 
     fn booked(&self, most: u64) -> u64 {
-        let weighed = self.estimate * ESTIMATE_MS + 1_000 * self.processor_ms;
-        let booked = (weighed / (ESTIMATE_MS + self.age_ms)).min(most);
+        let booked = self.recent.min(most);
         match self.is_ready {
             true => booked,
             // Nodes that start have a deadline, and cannot slow down.
@@ -161,7 +161,7 @@ impl Admission {
     pub(crate) fn begin(&mut self, number: u64, demand: Demand) {
         self.starts = self.starts.saturating_sub(1);
         let run = Run {
-            estimate: self.estimate(&demand),
+            recent: self.estimate(&demand),
             demand,
             age_ms: 0,
             processor_ms: 0,
@@ -190,6 +190,8 @@ impl Admission {
             let usage = usage_of(*number);
             run.age_ms += reading.period_ms;
             run.processor_ms += usage.processor_ms;
+            let weighed = run.recent * ESTIMATE_MS + 1_000 * usage.processor_ms;
+            run.recent = weighed / (ESTIMATE_MS + reading.period_ms);
             own_ms += usage.processor_ms;
             self.largest_bytes = self.largest_bytes.max(usage.memory_bytes);
         }
