@@ -9,16 +9,18 @@ use checkers::Verdict;
 use crate::search::campaign::{Inherited, Problem, Status, Summary};
 use crate::search::signature::Signature;
 
-/// Drops the `combinations` that a plan's scenarios were to begin with, and the `combination` of each scene. Its
-/// schedule has their faults.
+/// Drops the `combinations` that a plan's scenarios were to begin with, the `combination` of each scene, and the
+/// `patience` of their waits. Its schedule has what came of those.
 pub(crate) fn plan(text: &str) -> Cow<'_, str> {
     let without = || {
-        let mut plan: toml::Table = text.contains("combination").then(|| text.parse())?.ok()?;
+        let is_old = text.contains("combination") || text.contains("patience");
+        let mut plan: toml::Table = is_old.then(|| text.parse())?.ok()?;
         let scenarios = plan
             .get_mut("faults")?
             .get_mut("scenarios")?
             .as_table_mut()?;
         let mut has_changed = scenarios.remove("combinations").is_some();
+        has_changed |= scenarios.remove("patience").is_some();
         let scenes = scenarios
             .get_mut("scenes")
             .and_then(toml::Value::as_array_mut);
@@ -84,7 +86,7 @@ mod tests {
     use crate::plan::format::Plan;
 
     #[test]
-    fn a_plan_with_the_combination_of_a_generated_scene_keeps_its_faults() {
+    fn a_plan_with_a_combination_and_a_patience_keeps_its_faults() {
         let plan = crate::plan::of_options(&["--scenarios", "generated"], "", None, 1).unwrap();
         let combination = "combination = { activity = 'election', moment = 'during', role = 'actor', fault = 'kill' }";
         let stored = (plan.to_toml()).replacen(
@@ -93,6 +95,7 @@ mod tests {
             1,
         );
         assert!(stored.contains(combination));
+        let stored = stored + "\n[faults.scenarios.patience]\nsnapshot-installed = 2\n";
         assert_eq!(Plan::parse(&stored), Ok(plan));
     }
 }

@@ -33,6 +33,7 @@ pub use custom::{Mistake, ScenarioFile};
 pub use draw::{Scene, Staging, Traits};
 use script::Script;
 pub use state::{Load, State};
+use walk::tracks::{CRASHES, LAGGARDS, LEADERS, LINKS, MEMBERS, REACTIONS, ROUNDS, TERMS};
 
 use crate::kinds::Kind;
 use crate::kinds::Kind::*;
@@ -51,28 +52,18 @@ pub struct Timing {
     pub snapshot_writes: Option<u64>,
 }
 
-/// The most by which a campaign multiplies the waits of a scenario that misses its state.
-pub const PATIENCE_MAX: u64 = 4;
 /// From this many writes on, making a node lag is most of what a scenario costs.
 pub const COSTLY_LAG_WRITES: u64 = 1_500;
 /// No scenario waits for more writes.
 const LAG_WRITES_MAX: u64 = 25_000;
 
 impl Timing {
-    /// Returns how many writes a node must miss to need a snapshot, or `None` if that is unknown or
-    /// too many. A `patience` above 1 says that the definition's figures did not suffice.
-    pub fn lag_writes(self, trailing_writes: Option<u64>, patience: u64) -> Option<u64> {
+    /// Returns how many writes a node must miss to need a snapshot, or `None` if that is unknown or too many.
+    pub fn lag_writes(self, trailing_writes: Option<u64>) -> Option<u64> {
         // A snapshot may come late, and many systems keep the log since the one before.
         let between = self.snapshot_writes.map(|count| count.saturating_mul(2));
-        let declared = between
-            .into_iter()
-            .chain(trailing_writes)
-            .reduce(u64::saturating_add);
-        let guessed = (patience > 1).then(|| COSTLY_LAG_WRITES * patience * patience / 4);
-        let within_reach = declared.filter(|count| *count <= LAG_WRITES_MAX);
-        within_reach
-            .map(|count| (count * patience).min(LAG_WRITES_MAX))
-            .max(guessed)
+        let all = between.into_iter().chain(trailing_writes);
+        (all.reduce(u64::saturating_add)).filter(|count| *count <= LAG_WRITES_MAX)
     }
 }
 
@@ -90,8 +81,15 @@ struct Pattern {
 
 const ANY: usize = usize::MAX;
 
+/// Writes a scenario that is a walk of these tracks.
+macro_rules! walk {
+    ($($track:ident),+) => {
+        |script, kind| walk::only(script, &[$(&$track),+], kind)
+    };
+}
+
 macro_rules! scenarios {
-    ($($(#[$about:meta])* $scenario:ident = $name:literal, $write:path,
+    ($($(#[$about:meta])* $scenario:ident = $name:literal, $write:expr,
         with $with:tt and $needs:tt, nodes $nodes:expr,
         load $load:ident, aim $aim:ident;)+) => {
         /// A sequence of faults with open parameters.
@@ -130,16 +128,16 @@ scenarios! {
     Failover = "failover", elections::failover,
         with [Kill, Pause, Partition] and [], nodes 3..=ANY,
         load Any, aim LeaderChanged;
-    /// The same while all packets are late, lost, doubled or out of order.
-    FailoverOnBadLinks = "failover-on-bad-links", elections::failover_on_bad_links,
+    /// Leaders fall while packets are late, lost, doubled or out of order.
+    FailoverOnBadLinks = "failover-on-bad-links", walk!(LINKS, LEADERS),
         with [Delay, Loss, Duplicate, Reorder] and [Partition], nodes 3..=ANY,
         load Any, aim LeaderChanged;
     /// The leader is gone, and two minorities each try to elect another.
     SplitVote = "split-vote", elections::split_vote,
         with [Partition] and [], nodes 4..=ANY,
         load Any, aim ElectionFailed;
-    /// Voters restart in the middle of an election.
-    RestartInElection = "restart-in-election", elections::restart_in_election,
+    /// Leaders fall, and nodes are hit as they vote or stand.
+    RestartInElection = "restart-in-election", walk!(REACTIONS, LEADERS),
         with [Kill, PowerLoss] and [], nodes 3..=ANY,
         load Any, aim VoterRestarted;
     /// All nodes restart at once; one may come back late.
@@ -214,12 +212,12 @@ scenarios! {
     SecondVote = "second-vote", elections::second_vote,
         with [Kill, PowerLoss] and [Partition], nodes 3..=ANY,
         load Any, aim VoterRestarted;
-    /// On slow links, several nodes stand for election at once.
-    RivalCandidates = "rival-candidates", elections::rival_candidates,
+    /// On slow links, leader after leader falls, so several nodes stand at once.
+    RivalCandidates = "rival-candidates", walk!(LEADERS, TERMS),
         with [Kill, Partition] and [Delay], nodes 3..=ANY,
         load Any, aim ElectionFailed;
-    /// Whenever a node returns, another leaves.
-    ShiftingMajority = "shifting-majority", elections::shifting_majority,
+    /// Leaders fall while followers lag, so the majority keeps changing.
+    ShiftingMajority = "shifting-majority", walk!(LEADERS, LAGGARDS),
         with [Kill, Pause, Partition] and [], nodes 3..=ANY,
         load Any, aim LaggardNeeded;
     /// Nodes are killed again and again, mostly while they catch up.
@@ -247,7 +245,7 @@ scenarios! {
         with [SlowFsync] and [PowerLoss, Partition], nodes 3..=ANY,
         load Log, aim UnsyncedLost;
     /// Nodes crash at file operations while they serve and take snapshots.
-    CrashInService = "crash-in-service", files::crash_in_service,
+    CrashInService = "crash-in-service", walk!(CRASHES),
         with [CrashPoint] and [], nodes 3..=ANY,
         load Writes, aim CrashedAtOperation;
     /// A follower crashes at file operations while it recovers and receives a snapshot.
@@ -282,8 +280,8 @@ scenarios! {
     ForcedSnapshot = "forced-snapshot", commands::forced_snapshot,
         with [Kill, Pause, Partition] and [Command], nodes 3..=ANY,
         load Writes, aim CommandRan;
-    /// A node is replaced by an empty one, amid snapshots and restarts, and the new node leads.
-    ReplacedNode = "replaced-node", members::replaced_node,
+    /// Nodes are replaced by empty ones, and others are hit while those join.
+    ReplacedNode = "replaced-node", walk!(MEMBERS),
         with [Replace] and [], nodes 3..=ANY,
         load Writes, aim NodeReplaced;
     /// A minority is removed from the voters, and cut off with a leader that may still count it.
@@ -355,7 +353,7 @@ scenarios! {
         with [CrashPoint] and [], nodes 1..=ANY,
         load Writes, aim CrashedAtOperation;
     /// In a nearly idle cluster, leader after leader is cut off after a few packets.
-    Rounds = "rounds", walk::rounds,
+    Rounds = "rounds", walk!(ROUNDS),
         with [Partition] and [Delay, CutAfter], nodes 3..=ANY,
         load Idle, aim LeaderChanged;
     /// One track of a walk provokes an activity of the system, and another hits nodes as they log its events.

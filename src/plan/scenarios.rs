@@ -1,10 +1,10 @@
 //! The scenarios of a plan and the system timing they assume.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use faults::kinds::{CrashKind, Family, Kind, Point};
-use faults::scenario::{Load, Offer, Scenario, ScenarioFile, Scene, Staging, State, Traits};
+use faults::scenario::{Load, Offer, Scenario, ScenarioFile, Scene, Staging, Traits};
 use faults::schedule::{Draw, DrawError, Event, Schedule};
 use faults::target::{Census, Purpose};
 use faults::{Profile, Timing};
@@ -56,9 +56,6 @@ pub struct ScenarioPlan {
     /// The failpoints to arm, the most wanted first. A campaign learns them too.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub failpoints: Vec<String>,
-    /// By what factor to wait longer for each state. A campaign raises it for those that it misses.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) patience: BTreeMap<State, u64>,
     /// The system's commands.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub commands: Vec<Offer>,
@@ -90,7 +87,6 @@ impl ScenarioPlan {
             points: Vec::new(),
             file_operations: Census::new(),
             failpoints: Vec::new(),
-            patience: BTreeMap::new(),
             commands: Vec::new(),
             files: Vec::new(),
             load: None,
@@ -127,7 +123,6 @@ impl ScenarioPlan {
         staging.trailing_writes = plan.trailing_writes();
         staging.restart_drops_trailing = plan.can_drop_trailing_writes();
         staging.order = &self.order;
-        staging.patience = &self.patience;
         staging.events = &self.events;
         staging.points = &self.points;
         staging.census = &self.file_operations;

@@ -1,7 +1,6 @@
 //! Campaigns: a series of runs within a time budget. Each run's seed derives from the campaign's
 //! seed, so the whole campaign can be repeated. Each run can also be replayed alone.
 
-mod bags;
 mod budget;
 mod cell;
 mod cluster_states;
@@ -10,7 +9,6 @@ mod doubt;
 mod failure;
 pub(crate) mod file;
 pub(crate) mod folders;
-mod generator;
 mod grouping;
 pub(crate) mod junit;
 pub(crate) mod killed;
@@ -20,18 +18,16 @@ pub(crate) mod night;
 mod omissions;
 pub(crate) mod options;
 pub(crate) mod page;
+mod planner;
 pub(crate) mod problem;
-mod rare;
 mod reach;
 pub(crate) mod report;
 mod reservations;
 mod runs;
 mod sequence;
-mod settings;
 mod shard;
 mod shortfall;
 mod standing;
-mod state_budgets;
 mod summary;
 mod untried;
 
@@ -40,8 +36,8 @@ use crate::store::StoreError;
 pub(crate) use cell::Cell;
 pub(crate) use doubt::Doubt;
 pub(crate) use failure::Failure;
-pub(crate) use generator::PlanGenerator;
 pub(crate) use omissions::Omission;
+pub(crate) use planner::Planner;
 pub(crate) use problem::{Inherited, PLANS_FOLDER, Problem, Status};
 pub(crate) use reach::Reach;
 pub(crate) use runs::{Campaign, Job, Progress, Rules, is_suspect};

@@ -1,12 +1,12 @@
 //! Drawing a schedule of scenarios from a seed.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use seeds::{Purpose, Stream};
 use serde::{Deserialize, Serialize};
 
 use super::script::Script;
-use super::{Load, Offer, Scenario, ScenarioFile, State, Timing};
+use super::{Load, Offer, Scenario, ScenarioFile, Timing};
 use crate::kinds::common::Draws;
 use crate::kinds::{Kind, Point};
 use crate::schedule::{Draw, DrawError, Event, FAULTS_MAX, Schedule};
@@ -48,8 +48,6 @@ pub struct Staging<'a> {
     pub trailing_writes: Option<u64>,
     /// Whether a node drops those writes when it restarts.
     pub restart_drops_trailing: bool,
-    /// By what factor scenarios wait longer for the [first state](Scenario::first_state) that they need.
-    pub patience: &'a BTreeMap<State, u64>,
     /// The events that the nodes log. Scenarios guess at the moments of the others.
     pub events: &'a [Event],
     /// The points to crash at, the most wanted first. Without any, scenarios go by operation alone.
@@ -86,7 +84,6 @@ impl<'a> Staging<'a> {
             steers_clients: false,
             trailing_writes: None,
             restart_drops_trailing: false,
-            patience: const { &BTreeMap::new() },
             events: &[],
             points: &[],
             census: const { &Census::new() },

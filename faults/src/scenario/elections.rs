@@ -1,11 +1,8 @@
 //! Scenarios about elections, terms and votes.
 
-use std::collections::VecDeque;
-
 use super::script::Script;
 use crate::aim::{Direction, Peers, Role, Shape};
-use crate::kinds::{Action, Kind, Loss, Reorder};
-use crate::schedule::Event;
+use crate::kinds::Kind;
 
 pub(super) fn failover(script: &mut Script<'_>, by: Kind) {
     for left in (0..script.number(2..=3)).rev() {
@@ -24,40 +21,6 @@ pub(super) fn failover(script: &mut Script<'_>, by: Kind) {
         script.end(out);
         script.writes(1..=5);
     }
-}
-
-pub(super) fn failover_on_bad_links(script: &mut Script<'_>, link_fault: Kind) {
-    let target = Role::All;
-    let permille = script.pick([100, 250]);
-    let late_ms = script.time_ms(0.05..=0.25);
-    match link_fault {
-        Kind::Duplicate => {
-            let gap = script.pick([0.02, 0.02, 0.3, 1.5]);
-            script.double_packets(gap)
-        }
-        Kind::Loss => script.begin(
-            Action::Loss(Loss {
-                target,
-                permille,
-                ..Loss::default()
-            }),
-            &[],
-        ),
-        Kind::Reorder => {
-            let reorder = Reorder {
-                target,
-                permille,
-                hold_ms: late_ms,
-                ..Reorder::default()
-            };
-            script.begin(Action::Reorder(reorder), &[])
-        }
-        _ => script.delay(target, Direction::Both, late_ms, &[]),
-    };
-    script.sleep(0.5..=1.0);
-    script.writes(1..=3);
-    let by = script.kill_or_cut();
-    failover(script, by);
 }
 
 pub(super) fn split_vote(script: &mut Script<'_>, _: Kind) {
@@ -105,27 +68,6 @@ pub(super) fn partial_partition(script: &mut Script<'_>, _: Kind) {
         false => script.may_serve(),
     }
     script.serve();
-}
-
-pub(super) fn restart_in_election(script: &mut Script<'_>, by: Kind) {
-    // A slow election is easier to hit, and has more candidates.
-    script.slow_links(0.1..=0.3);
-    script.depose(by);
-    if script.logs(Event::Vote, None) {
-        script.bounce(
-            by,
-            Role::One,
-            &[format!("logger@{}", script.next_id()).into()],
-        );
-    } else {
-        script.sleep(1.0..=1.6);
-    }
-    for _ in 0..script.number(1..=4) {
-        let voters = script.pick([Role::One, Role::Minority]);
-        script.bounce(by, voters, &[]);
-        script.sleep(0.1..=0.5);
-    }
-    script.writes(1..=3);
 }
 
 pub(super) fn restart_all(script: &mut Script<'_>, by: Kind) {
@@ -180,61 +122,6 @@ pub(super) fn second_vote(script: &mut Script<'_>, by: Kind) {
     script.elected();
     script.end_each(quiet);
     script.serve();
-}
-
-pub(super) fn rival_candidates(script: &mut Script<'_>, by: Kind) {
-    // A request for votes that is long under way leaves time for another node to stand.
-    script.slow_links(0.15..=0.3);
-    for _ in 0..script.number(2..=4) {
-        let out = script.depose(by);
-        if script.has(Kind::Pause) && script.one_in(2) {
-            // Their timers run out together.
-            let paused = script.stop(Kind::Pause, Role::Followers, &[]);
-            script.sleep(1.5..=2.0);
-            script.end(paused);
-        }
-        script.elected();
-        script.sleep(0.3..=0.8);
-        script.end(out);
-        script.all_follow();
-    }
-}
-
-/// A random walk. It reaches the interleavings that no other scenario has thought of.
-pub(super) fn shifting_majority(script: &mut Script<'_>, first_by: Kind) {
-    if script.one_in(2) {
-        script.slow_links(0.03..=0.2);
-    }
-    let nodes = script.aliases();
-    let mut away = VecDeque::from([script.take_out(first_by, &nodes[1])]);
-    script.writes(1..=5);
-    if script.has(Kind::Kill) && script.one_in(3) {
-        script.pass_terms();
-    }
-    // One fault can mask another: a restart, for example, repairs what is wrong only in memory.
-    let mut ways = vec![Kind::Kill, Kind::Pause, Kind::Partition, Kind::PowerLoss];
-    ways.retain(|_| !script.one_in(4));
-    for _ in 0..script.number(4..=8) {
-        let by = script.kind(|kind| ways.contains(&kind)).unwrap_or(first_by);
-        let hits_leader = !script.one_in(3);
-        away.push_back(match (hits_leader, by) {
-            (true, _) => script.depose(by),
-            (false, Kind::Partition) => script.cut(Shape::One, &[]),
-            (false, _) => script.stop(by, Role::Follower, &[]),
-        });
-        // A node returns only now, so the new majority needs it before it has caught up.
-        let returning = away.len().saturating_sub(script.minority());
-        script.end_each(away.drain(..returning));
-        if hits_leader && !(script.one_in(4) && script.logs(Event::Vote, None)) {
-            script.elected();
-        }
-        match script.number(0..=3) {
-            0 => {}
-            1 => script.sleep(0.02..=0.6),
-            // The next step could repair a majority that is stuck.
-            _ => script.must_serve(),
-        }
-    }
 }
 
 pub(super) fn kill_storm(script: &mut Script<'_>, by: Kind) {

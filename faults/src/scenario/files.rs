@@ -147,15 +147,6 @@ impl Script<'_> {
     }
 }
 
-pub(super) fn crash_in_service(script: &mut Script<'_>, _: Kind) {
-    let nodes = script.aliases();
-    // The leader's crash costs an election, in which no node makes progress.
-    let victims = &nodes[script.pick([0, 1])..];
-    let armed = script.arm_due(Scenario::CrashInService, 2, victims);
-    script.await_ends(&armed);
-    script.test_recovery(&victims[0], &nodes);
-}
-
 pub(super) fn crash_in_catch_up(script: &mut Script<'_>, _: Kind) {
     let nodes = script.aliases();
     let victims = &nodes[1..=script.minority()];

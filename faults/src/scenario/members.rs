@@ -145,36 +145,3 @@ pub(super) fn replace(script: &mut Script<'_>, node: &Name) -> Begun {
     };
     script.begin(Action::Replace(replace), slice::from_ref(node))
 }
-
-/// Nodes are killed before, while or after an empty one joins. That then leads, or all restart.
-pub(super) fn replaced_node(script: &mut Script<'_>, _: Kind) {
-    let nodes = script.aliases();
-    let new = &nodes[script.pick([0, 1, 1])];
-    let change = replace(script, new);
-    script.must_serve();
-    if script.one_in(2) {
-        // The new node gets a snapshot, whose members do not include it.
-        script.compaction();
-    }
-    let slow = script.slow_links(0.05..=0.15);
-    script.end(change);
-    if script.has(Kind::Kill) {
-        if !script.one_in(3) {
-            script.await_transition(change);
-            script.sleep_into_start();
-        }
-        let target = script.pick([Role::One, Role::Leader, Role::All]);
-        let down = script.stop(Kind::Kill, target, slice::from_ref(new));
-        let time_ms = script.time_ms(0.05..=2.0);
-        script.end_beside(down, time_ms, Vec::new());
-        script.await_end(change);
-        script.await_end(down);
-    }
-    script.end_each(slow);
-    script.settle();
-    if script.has(Kind::Kill) && script.one_in(3) {
-        script.bounce(Kind::Kill, Role::All, &[]);
-    } else if script.has(Kind::Partition) {
-        script.make_leader(new);
-    }
-}

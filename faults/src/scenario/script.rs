@@ -281,7 +281,7 @@ impl<'a> Script<'a> {
     /// Lets a rule on disks or a failpoint end beside the script's steps: as soon as it has fired, or after this
     /// many election timeouts and a start.
     pub(crate) fn end_when_fired(&mut self, fault: Begun, timeouts: f64) {
-        let for_ms = (self.disk_ms(timeouts) + self.timing.start_ms) * self.patience();
+        let for_ms = self.disk_ms(timeouts) + self.timing.start_ms;
         let fired = Condition::Fired(self.planned(fault).id);
         self.end_beside(fault, for_ms, vec![fired]);
     }
@@ -426,15 +426,7 @@ impl<'a> Script<'a> {
         self.limit_ms += time_ms;
     }
 
-    fn patience(&self) -> u64 {
-        let learned = self
-            .scene
-            .and_then(|scene| self.staging.patience.get(&scene.scenario.first_state()));
-        learned.map_or(1, |factor| (*factor).clamp(1, super::PATIENCE_MAX))
-    }
-
     pub(crate) fn wait(&mut self, condition: Condition, expected_ms: u64, limit_ms: u64) {
-        let limit_ms = limit_ms * self.patience();
         self.pending
             .push(Condition::Within(Box::new(condition), limit_ms));
         self.expected_ms += expected_ms;

@@ -435,19 +435,13 @@ fn a_transfer_is_the_declared_command_or_else_each_that_may_be_one() {
 }
 
 #[test]
-fn a_node_lags_for_as_long_as_the_trailing_log_and_the_patience_need() {
+fn a_node_lags_for_as_long_as_the_trailing_log_needs() {
     let (kinds, nodes) = (BTreeMap::from([(Kill, 1)]), Fake::new(3).nodes());
     let draw = Draw::new(1, &kinds, &nodes, 1, Rhythm::default());
     let scenarios = BTreeSet::from([Scenario::CrashAfterSnapshot]);
-    for (trailing, patience, writes, limit_ms) in [
-        (None, 1, 200, 4_000),
-        (Some(5_800), 1, 6_000, 40_000),
-        (None, 2, 1_500, 10_000),
-        (None, 4, 6_000, 40_000),
-    ] {
-        let patience = BTreeMap::from([(State::SnapshotInstalled, patience)]);
+    for (trailing, writes, limit_ms) in [(None, 200, 4_000), (Some(5_800), 6_000, 40_000)] {
         let mut staging = Staging::new(&scenarios, TIMING, false);
-        (staging.trailing_writes, staging.patience) = (trailing, &patience);
+        staging.trailing_writes = trailing;
         let (schedule, _) = Schedule::draw_scenarios(&draw, &staging).expect("a schedule");
         let expected = Condition::Within(Box::new(Condition::Writes(writes)), limit_ms);
         assert_eq!(schedule.faults[0].until, [expected]);

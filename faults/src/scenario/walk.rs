@@ -7,7 +7,8 @@ mod first_start;
 mod rounds;
 #[cfg(test)]
 mod tests;
-mod tracks;
+pub(super) mod tracks;
+mod traps;
 
 use std::ops::RangeInclusive;
 
@@ -18,7 +19,7 @@ use crate::kinds::common::cards;
 use crate::kinds::{Action, Delay, Kind};
 use crate::schedule::Condition;
 use crate::target::Name;
-use tracks::{ACTIVITIES, REACTIONS, ROUNDS, TRACKS, Track};
+use tracks::{ACTIVITIES, REACTIONS, TRACKS, Track};
 
 /// The length of a walk in election timeouts. The replicas are compared after it, and shrinking begins with one.
 const ELECTIONS: RangeInclusive<f64> = 45.0..=100.0;
@@ -40,6 +41,11 @@ struct Walk {
     idle_percent: u64,
     /// The election timeout, or less if the system's other work is much quicker.
     work_ms: u64,
+    /// The kinds of traps that tracks lay for a node's unusual work, and before how much of that.
+    ambushes: Vec<Kind>,
+    ambush_percent: u64,
+    /// How often something else happens while a trap holds a node, or its membership changes.
+    provoking_percent: u64,
     /// How many of the nodes have a track that changes their membership, and whether one replaces nodes.
     changed: usize,
     replaces: bool,
@@ -70,7 +76,7 @@ pub(super) fn walk(script: &mut Script<'_>, _: Kind) {
     let mut tracks = Vec::from_iter(TRACKS.iter().filter(|track| track.fits(script)));
     let fitting = tracks.clone();
     // Many tracks leave the cluster little time to serve, which some bugs need.
-    let density = script.pick([60, 80, 100]);
+    let density = script.pick([70, 100, 100]);
     tracks.retain(|track| script.percent(track.percent * density / 100));
     for kind in &due {
         let takes_it = |track: &&Track| (track.takes)(*kind);
@@ -78,47 +84,42 @@ pub(super) fn walk(script: &mut Script<'_>, _: Kind) {
             tracks.extend(fitting.iter().copied().find(takes_it));
         }
     }
-    // One track alone has no overlaps.
+    // Few tracks have few overlaps.
     let mut others = fitting.clone();
     others.retain(|other| tracks.iter().all(|track| !std::ptr::eq(*track, *other)));
     script.draws.stream.shuffle(&mut others);
     tracks.extend(
         others
             .into_iter()
-            .take(2_usize.saturating_sub(tracks.len())),
+            .take(3_usize.saturating_sub(tracks.len())),
     );
-    play(script, &tracks, &due);
+    let mut traps = Vec::from_iter(script.kinds.keys().copied());
+    traps.retain(|kind| traps::is_trap(*kind));
+    let traps = deck(script, &traps);
+    let ambushes = (0..script.pick([1, 2])).filter_map(|_| script.draws.stream.pick(&traps));
+    let walk = Walk {
+        ambushes: ambushes.copied().collect(),
+        ambush_percent: script.pick([0, 30, 70]),
+        provoking_percent: script.pick([0, 30, 80]),
+        ..Walk::draw(script)
+    };
+    walk.play(script, &tracks, due);
 }
 
-/// One track, which goes through many terms.
-pub(super) fn rounds(script: &mut Script<'_>, _: Kind) {
-    play(script, &[&ROUNDS], &[]);
+/// These tracks and no other faults. One of them has this kind.
+pub(super) fn only(script: &mut Script<'_>, tracks: &[&Track], kind: Kind) {
+    Walk::draw(script).play(script, tracks, vec![kind]);
 }
 
 /// One track that provokes an activity of the system, and one that reacts to it.
-pub(super) fn generated(script: &mut Script<'_>, _: Kind) {
+pub(super) fn generated(script: &mut Script<'_>, kind: Kind) {
     let fitting = Vec::from_iter(ACTIVITIES.into_iter().filter(|track| track.fits(script)));
     let activity = script.draws.stream.pick(&fitting).copied();
-    play(
+    only(
         script,
         &Vec::from_iter(activity.into_iter().chain([&REACTIONS])),
-        &[],
+        kind,
     );
-}
-
-/// Writes these tracks side by side. Each of the `due` kinds occurs in one of them.
-fn play(script: &mut Script<'_>, tracks: &[&Track], due: &[Kind]) {
-    let (mut walk, mut due) = (Walk::draw(script), due.to_vec());
-    let first_id = script.next_id();
-    if tracks.len() > 1 && script.minority() > 0 && script.one_in(5) {
-        walk.slow_links(script, 0.02..=0.2);
-    }
-    script.at_once(first_id, tracks, |script, track| {
-        let mut chain = Chain::draw(script, track, &mut due, tracks.len() == 1);
-        (track.write)(&mut walk, &mut chain, script);
-    });
-    script.await_ends(&walk.loose);
-    walk.follow_up(script);
 }
 
 impl Walk {
@@ -134,9 +135,12 @@ impl Walk {
             _ => script.pick([0, 0, 0, 60]),
         };
         Walk {
+            ambushes: Vec::new(),
+            ambush_percent: 0,
+            provoking_percent: 0,
             nodes,
-            victim_percent: script.pick([0, 40, 80]),
-            stall_ms: script.spread_ms(8.0..=25.0) + timing.start_ms,
+            victim_percent: script.pick([0, 30, 60]),
+            stall_ms: script.spread_ms(2.5..=14.0) + timing.start_ms,
             idle_percent,
             work_ms: timing.election_ms.min(timing.start_ms).max(WORK_MS_MIN),
             changed: 0,
@@ -144,6 +148,20 @@ impl Walk {
             loose: Vec::new(),
             end_ms: script.expected_ms() + length_ms,
         }
+    }
+
+    /// Writes these tracks side by side. Each of the `due` kinds occurs in one of them, if any takes it.
+    fn play(mut self, script: &mut Script<'_>, tracks: &[&Track], mut due: Vec<Kind>) {
+        let first_id = script.next_id();
+        if tracks.len() > 1 && script.minority() > 0 && script.one_in(5) {
+            self.slow_links(script, 0.02..=0.2);
+        }
+        script.at_once(first_id, tracks, |script, track| {
+            let mut chain = Chain::draw(script, track, &mut due, tracks.len() == 1);
+            (track.write)(&mut self, &mut chain, script);
+        });
+        script.await_ends(&self.loose);
+        self.follow_up(script);
     }
 
     /// Delays all packets by so many election timeouts for the whole walk, which holds open every race between messages.
@@ -207,8 +225,7 @@ impl Walk {
 
     /// The same until a condition is met, which is expected after half of the limit.
     fn hold_until(&self, script: &mut Script<'_>, condition: Condition, limit_ms: u64) {
-        let either = |one: Condition, other: Condition| Condition::Either(one.into(), other.into());
-        let condition = self.stalled().into_iter().fold(condition, either);
+        let condition = Condition::any(self.stalled().into_iter().chain([condition]));
         script.wait(condition, limit_ms / 2, limit_ms);
     }
 
@@ -266,20 +283,8 @@ impl Walk {
 impl Chain {
     /// Chooses some of a track's kinds, and takes those out of `due` that it can play.
     fn draw(script: &mut Script<'_>, track: &Track, due: &mut Vec<Kind>, is_alone: bool) -> Chain {
-        let election_ms = script.ms(1.0);
-        let start_cost_ms =
-            (script.staging.start_cost_ms).unwrap_or(script.staging.timing.start_ms / 2);
-        let mut deck = Vec::new();
-        for kind in track.kinds(script) {
-            // Starts take most of the processor time of a system that starts slowly.
-            let starts = match kind.aims_at_start() {
-                true => 8,
-                false => u64::from(kind.ends_nodes() || kind.may_need_restart()),
-            };
-            let weight = u64::from(kind.weight_in_walks() * script.kinds[&kind].clamp(1, 4));
-            let weight = weight * election_ms / (election_ms + starts * start_cost_ms).max(1);
-            deck.extend(cards((&kind, &(weight as u32))));
-        }
+        let kinds = track.kinds(script);
+        let deck = deck(script, &kinds);
         let mut unplayed = Vec::from_iter(due.extract_if(.., |kind| deck.contains(kind)));
         let picks = (0..script.pick([1, 2, 4])).filter_map(|_| script.draws.stream.pick(&deck));
         let palette = Vec::from_iter(picks.chain(&unplayed).copied());
@@ -293,6 +298,24 @@ impl Chain {
             is_alone,
         }
     }
+}
+
+/// Returns these kinds, repeated by weight.
+fn deck(script: &Script<'_>, kinds: &[Kind]) -> Vec<Kind> {
+    let election_ms = script.ms(1.0);
+    let start_cost_ms =
+        (script.staging.start_cost_ms).unwrap_or(script.staging.timing.start_ms / 2);
+    let weighed = |kind: &Kind| {
+        // Starts take most of the processor time of a system that starts slowly.
+        let starts = match kind.aims_at_start() {
+            true => 8,
+            false => u64::from(kind.ends_nodes() || kind.may_need_restart()),
+        };
+        let weight = u64::from(kind.weight_in_walks() * script.kinds[kind].clamp(1, 4));
+        let weight = weight * election_ms / (election_ms + starts * start_cost_ms).max(1);
+        Vec::from_iter(cards((kind, &(weight as u32))))
+    };
+    kinds.iter().flat_map(weighed).collect()
 }
 
 /// Draws a time of so many times `unit_ms`, spread logarithmically.

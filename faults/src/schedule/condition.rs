@@ -74,6 +74,13 @@ pub enum Condition {
 }
 
 impl Condition {
+    /// Returns a condition that one of these meets. None may be a time or a choice. Without any, it is met at once.
+    pub(crate) fn any(choices: impl DoubleEndedIterator<Item = Condition>) -> Condition {
+        let either =
+            |others: Condition, first: Condition| Condition::Either(first.into(), others.into());
+        choices.rev().reduce(either).unwrap_or(Condition::Time(0))
+    }
+
     /// Returns each condition that meets this one, apart from its time limit.
     pub fn alternatives(&self) -> impl Iterator<Item = &Condition> + Clone {
         let rests = std::iter::successors(Some(self.unlimited()), |rest| match rest {

@@ -5,9 +5,9 @@ mod version;
 pub(crate) use version::Build;
 
 use super::budget::OVERHEAD_MS;
-use super::generator::Drawn;
 use super::measure::Measurement;
-use super::{CellSummary, PlanGenerator};
+use super::planner::Drawn;
+use super::{CellSummary, Planner};
 use crate::plan::PlanError;
 use crate::plan::format::Plan;
 use crate::search::runner::Finished;
@@ -18,12 +18,12 @@ pub(crate) struct Cell {
     pub summary: CellSummary,
     pub plan: Plan,
     /// Varies the plan between runs. Without it, only the seed varies.
-    pub generator: Option<PlanGenerator>,
+    pub planner: Option<Planner>,
     measurement: Measurement,
 }
 
 impl Cell {
-    pub(crate) fn new(mut plan: Plan, generator: Option<PlanGenerator>) -> Self {
+    pub(crate) fn new(mut plan: Plan, planner: Option<Planner>) -> Self {
         // A plan from another campaign may have some, and this one has not found them.
         plan.check.set_aside.clear();
         let faults = match plan.faults.required {
@@ -44,7 +44,7 @@ impl Cell {
         Cell {
             summary,
             plan,
-            generator,
+            planner,
             measurement: Measurement::default(),
         }
     }
@@ -66,17 +66,17 @@ impl Cell {
 
     /// Returns the time that even the shortest run needs.
     pub(crate) fn least_ms(&self) -> u64 {
-        match &self.generator {
-            Some(generator) => generator.shortest_ms() + OVERHEAD_MS,
+        match &self.planner {
+            Some(planner) => planner.space.shortest_ms() + OVERHEAD_MS,
             None => self.plan.duration_ms + OVERHEAD_MS,
         }
     }
 
     /// Returns whether its next plan must wait for the measuring runs. `most` is how many may run at once.
     pub(crate) fn is_waiting(&self, most: u64) -> bool {
-        self.generator
+        self.planner
             .as_ref()
-            .is_some_and(PlanGenerator::is_untimed)
+            .is_some_and(|it| it.space.is_untimed())
             && self.measurement.is_awaited(most)
     }
 
@@ -89,17 +89,17 @@ impl Cell {
     pub(crate) fn measure(&mut self, run: &Finished) {
         let history = run.outcome.judged.as_ref().map(|(history, _)| history);
         self.measurement.add(history, run.start_ms);
-        if let Some(generator) = self.generator.as_mut().filter(|it| it.is_untimed())
+        if let Some(planner) = self.planner.as_mut().filter(|it| it.space.is_untimed())
             && self.measurement.is_over()
         {
-            generator.set_timing(self.measurement.timing());
+            planner.space.set_timing(self.measurement.timing());
         }
     }
 
     /// Returns the next run's plan. `left_ms` is the longest workload that fits the time.
     pub(crate) fn next(&mut self, seed: u64, left_ms: u64) -> Result<Drawn, PlanError> {
-        let mut drawn = match &mut self.generator {
-            Some(generator) => generator.next(seed, left_ms)?,
+        let mut drawn = match &mut self.planner {
+            Some(planner) => planner.next(seed, left_ms)?,
             None => Drawn {
                 plan: self.plan.reseed(seed)?,
                 ..Drawn::default()

@@ -8,7 +8,7 @@ use systems::parse;
 use toml::{Table, Value};
 
 use super::options::CampaignArgs;
-use super::{Cell, PlanGenerator};
+use super::{Cell, Planner};
 use crate::plan::PlanError;
 use crate::plan::options::PlanArgs;
 use crate::plan::secrets::spotting::starred;
@@ -40,8 +40,8 @@ impl Request {
     /// Plans the cell. `fresh_seed` applies unless a seed was given.
     pub(crate) fn cell(&self, fresh_seed: u64) -> Result<Cell, PlanError> {
         let args = &self.args;
-        let planned = PlanGenerator::or_fixed(&args.plan, args.run_time, fresh_seed, args.fixed);
-        let (plan, generator) = planned.map_err(|error| match &args.file {
+        let planned = Planner::or_fixed(&args.plan, args.run_time, fresh_seed, args.fixed);
+        let (plan, planner) = planned.map_err(|error| match &args.file {
             Some(file) if error.file.is_none() => error.in_file(file, None),
             _ => error,
         })?;
@@ -54,7 +54,7 @@ impl Request {
                 false => options.push(starred(word)),
             }
         }
-        let mut cell = Cell::new(plan, generator);
+        let mut cell = Cell::new(plan, planner);
         let summary = &mut cell.summary;
         summary.name += &starred(&self.suffix);
         summary.settled = super::Doubt::settled(&cell.plan, &args.plan);

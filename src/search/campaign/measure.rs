@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use faults::Timing;
 use faults::aim::{Role, Shape};
-use faults::kinds::{Action, Kill, Kind, Partition, Pause};
+use faults::kinds::{Action, Kill, Partition, Pause};
 use faults::scenario::Scenario;
 use faults::schedule::{Condition, Planned, Schedule};
 use histories::{FaultSpan, History};
@@ -36,9 +36,9 @@ const ROUND_MS: [u64; 9] = [50, 100, 150, 300, 500, 1_000, 2_000, 5_000, 10_000]
 /// The fault ends as soon as the new leader is seen, which may be recorded a little later.
 const RECORDING_LAG_NS: u64 = 50_000_000;
 
-/// Turns the plan into a few failovers. Returns `None` if none of its faults can force one.
-pub(super) fn plan(mut plan: Plan, keeps_rate: bool) -> Result<Option<Plan>, PlanError> {
-    let ways = [
+/// Returns the faults of a plan that can force a failover, the best first.
+pub(super) fn ways(plan: &Plan) -> Vec<Action> {
+    let mut ways = vec![
         Action::Partition(Partition {
             shape: Shape::LeaderAlone,
             ..Partition::default()
@@ -51,11 +51,14 @@ pub(super) fn plan(mut plan: Plan, keeps_rate: bool) -> Result<Option<Plan>, Pla
             target: Role::Leader,
         }),
     ];
-    let has = |kind: Kind| plan.faults.kinds.contains_key(&kind);
-    let possible = Vec::from_iter(ways.into_iter().filter(|way| has(way.kind())));
-    let (Some(best), Some(surest)) = (possible.first(), possible.last()) else {
-        return Ok(None);
-    };
+    ways.retain(|way| plan.faults.kinds.contains_key(&way.kind()));
+    ways
+}
+
+/// Turns a plan that has such ways into a few failovers.
+pub(super) fn plan(mut plan: Plan, keeps_rate: bool) -> Result<Plan, PlanError> {
+    let ways = ways(&plan);
+    let (best, surest) = (&ways[0], &ways[ways.len() - 1]);
     let (actions, wait_ms) = match plan.system.definition()?.infers_leader() {
         // Simple servers block on a peer that is silent, and elect only if it refuses connections.
         true => (vec![surest, best], INFERRING_WAIT_MS),
@@ -78,8 +81,7 @@ pub(super) fn plan(mut plan: Plan, keeps_rate: bool) -> Result<Option<Plan>, Pla
     plan.schedule = Schedule::new(failovers.collect());
     plan.schedule
         .complete(plan.seed, &plan.system.fault_groups());
-    plan.validate()?;
-    Ok(Some(plan))
+    Ok(plan)
 }
 
 /// Takes the leader from a settled cluster, until there is another.

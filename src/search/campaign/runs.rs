@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 use checkers::Verdict;
 
 use super::budget::{Overheads, one_run_needs, still_fits};
-use super::generator::Purpose;
+use super::planner::{Lessons, Purpose};
 use super::sequence::Sequence;
 use super::{CampaignError, Cell, Doubt, Omission, Summary, Untried};
 use crate::interrupt::Interrupt;
@@ -124,35 +124,21 @@ impl Campaign {
         let runs_per_cell = summary.runs_asked / cells.len().max(1) as u64;
         let (left_ms, mut urgent) = (rules.time_ms.saturating_sub(summary.elapsed_ms), Vec::new());
         for (place, cell) in cells.iter_mut().enumerate() {
-            if let Some(generator) = &mut cell.generator {
-                generator.plan_simple_runs(runs_per_cell);
+            let name = &cell.summary.name;
+            let earlier = summary.runs.iter().filter(|run| run.cell == *name);
+            if let Some(planner) = &mut cell.planner {
                 // It has no number, since every shard must make its own.
-                urgent.extend(
-                    generator
-                        .text_trial(runs_per_cell, left_ms)
-                        .map(|plan| Job {
-                            plan: plan.into(),
-                            cell: place,
-                            purpose: Purpose::TextTrial,
-                            ..Job::default()
-                        }),
-                );
+                urgent.extend(planner.open(runs_per_cell, left_ms).map(|plan| Job {
+                    plan: plan.into(),
+                    cell: place,
+                    purpose: Purpose::TextTrial,
+                    ..Job::default()
+                }));
+                earlier.clone().for_each(|run| planner.learn(run, None));
+                let inside = summary.inside.get(name).into_iter();
+                inside.for_each(|inside| planner.lessons.inside.add(inside));
             }
-            for run in summary
-                .runs
-                .iter()
-                .filter(|run| run.cell == cell.summary.name)
-            {
-                cell.generator.iter_mut().for_each(|it| it.learn(run));
-                urgent.extend(unasked::missing_controls(run, place));
-            }
-            if let Some((generator, inside)) = cell
-                .generator
-                .as_mut()
-                .zip(summary.inside.get(&cell.summary.name))
-            {
-                generator.coverage.inside.add(inside);
-            }
+            urgent.extend(earlier.flat_map(|run| unasked::missing_controls(run, place)));
         }
         Campaign {
             sequence: Sequence::new(summary.seed, summary.runs_asked),
@@ -362,9 +348,9 @@ impl Campaign {
         }
         self.reviewed_runs = runs;
         for cell in &mut self.cells {
-            if let Some(generator) = &mut cell.generator {
+            if let Some(planner) = &mut cell.planner {
                 let due = Omission::due(&self.summary, &cell.summary.name);
-                generator.omissions = due
+                planner.omissions = due
                     .map(|(_, omission, percent)| (omission, percent))
                     .collect();
             }
@@ -423,13 +409,13 @@ impl Campaign {
             run.excuse_overlap();
         }
         run.excuse(&self.summary.exercised(&run.cell));
-        if cell.generator.is_some() {
+        if cell.planner.is_some() {
             run.excuse_optional(&finished.outcome.plan);
         }
         self.learn_unasked(job, run, &finished.outcome);
         let has_leaked = finished.outcome.folder.path().join(LEAK).exists();
-        let has_avoidable_leak = (self.cells[job.cell].generator.as_mut())
-            .is_some_and(|generator| generator.learn_leak(run, &job.plan, has_leaked));
+        let has_avoidable_leak = (self.cells[job.cell].planner.as_mut())
+            .is_some_and(|planner| planner.learn_leak(run, &job.plan, has_leaked));
         let uncounted = self.why_uncounted(job, run, has_avoidable_leak);
         // A resumed campaign repeats only the runs that the user stopped.
         run.interrupted &= !self.is_ending;
@@ -444,16 +430,17 @@ impl Campaign {
             .filter(|other| other.cell == run.cell);
         run.is_refused |= earlier.clone().count() + 1 >= FAILED_STARTS_MAX
             && earlier.chain([&*run]).all(RunSummary::has_failed_to_start);
-        if let Some(generator) = &mut cell.generator {
-            generator.learn(run);
-            generator
-                .learn_large_values(finished.outcome.judged.as_ref().map(|(history, _)| history));
-            if let Some(why) = generator.refusal(run) {
+        if let Some(planner) = &mut cell.planner {
+            planner.learn(
+                run,
+                (job.purpose != Purpose::Measuring).then_some(&job.plan),
+            );
+            let history = finished.outcome.judged.as_ref().map(|(history, _)| history);
+            let has_read_large = &mut planner.lessons.has_read_large;
+            *has_read_large = Lessons::has_read_back(history).max(*has_read_large);
+            if let Some(why) = planner.space.refusal(run) {
                 (run.failure, run.is_refused) = (Some(why), true);
                 run.verdict = run.verdict.max(Verdict::Unknown);
-            }
-            if job.purpose != Purpose::Measuring {
-                generator.learn_aims(run, &job.plan);
             }
         }
         let is_evidence =
@@ -549,12 +536,12 @@ impl Campaign {
         for (at, cell) in self.cells.iter().enumerate() {
             let name = &cell.summary.name;
             let is_out_of_time = self.is_late || self.sequence.is_closed(at);
-            let untried = match &cell.generator {
-                Some(generator) => {
-                    for remark in generator.remarks() {
+            let untried = match &cell.planner {
+                Some(planner) => {
+                    for remark in planner.remarks() {
                         summary.remarks.push(summary.about(name, &remark));
                     }
-                    generator.untried(is_out_of_time)
+                    planner.untried(is_out_of_time)
                 }
                 None => {
                     let runs = summary.runs.iter().filter(|run| run.cell == *name);

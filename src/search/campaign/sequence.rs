@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use seeds::{Purpose, Stream};
 
 use super::Cell;
-use super::generator::Drawn;
+use super::planner::Drawn;
 use crate::plan::PlanError;
 
 /// How many runs of a cell may measure its timing side by side, and the share of the campaign's runs

@@ -6,7 +6,7 @@ use raft_kv::Bug;
 use super::Zoo;
 use crate::plan;
 use crate::plan::format::Plan;
-use crate::search::campaign::{Campaign, CampaignError, Cell, Job, PlanGenerator, Rules};
+use crate::search::campaign::{Campaign, CampaignError, Cell, Job, Planner, Rules};
 use crate::search::recipe::{Begun, Finding, Search, Searched, Status};
 use crate::search::run_summary::RunSummary;
 use crate::search::runner::Finished;
@@ -32,7 +32,7 @@ pub(super) fn begin(zoo: &Zoo<'_>, bug: Bug, is_fixed: bool, further: &[String])
         .plan;
     args.bugs
         .extend((!zoo.correct).then(|| bug.name().to_owned()));
-    let (plan, generator) = PlanGenerator::or_fixed(&args, None, seed, is_fixed)
+    let (plan, planner) = Planner::or_fixed(&args, None, seed, is_fixed)
         .map_err(|why| Finding::new(Status::Failed, why))?;
     let rules = Rules {
         time_ms: zoo.time_ms,
@@ -40,7 +40,7 @@ pub(super) fn begin(zoo: &Zoo<'_>, bug: Bug, is_fixed: bool, further: &[String])
         ..Rules::default()
     };
     Ok(Box::new(Drawn {
-        campaign: Campaign::of_cell(Cell::new(plan, generator), zoo.seeds_max, rules),
+        campaign: Campaign::of_cell(Cell::new(plan, planner), zoo.seeds_max, rules),
         job: None,
         is_correct: zoo.correct,
     }))

@@ -93,16 +93,11 @@ impl Script<'_> {
 
     /// Returns how many writes a node must miss to need a snapshot, if that is known.
     pub(crate) fn lag_writes(&self) -> Option<u64> {
-        let patience = if self.sends_snapshots() {
-            self.patience()
-        } else {
-            1
-        };
         let trailing = self
             .staging
             .trailing_writes
             .filter(|_| !self.drops_trailing_writes());
-        self.timing.lag_writes(trailing, patience)
+        self.timing.lag_writes(trailing)
     }
 
     /// Returns whether this scenario restarts nodes to shorten their logs.
@@ -122,8 +117,7 @@ impl Script<'_> {
         // Other scenarios take a snapshot if it comes cheaply, and can do without.
         let needed = known.filter(|_| self.sends_snapshots()).unwrap_or(0);
         let expected_ms = self.ms(3.0).max(needed * 1_000 / USUAL_WRITES_PER_S);
-        // Patience has raised the count already.
-        let slowest_ms = needed * 1_000 / SLOWEST_WRITES_PER_S / self.patience();
+        let slowest_ms = needed * 1_000 / SLOWEST_WRITES_PER_S;
         let limit_ms = self.ms(8.0).max(4 * CLIENTS_LIMIT_MS).max(slowest_ms);
         self.wait(Condition::Writes(writes), expected_ms, limit_ms);
         if !self.snapshot_now() {

@@ -3,7 +3,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::aim::{Group, Role};
 use crate::kinds::{Action, Kill, Kind, Profile};
 use crate::scenario::{Offer, Scenario, Staging, Timing};
-use crate::schedule::{Agenda, Draw, Event, Next, Observed, Planned, Rhythm, Schedule};
+use crate::schedule::{Agenda, Condition, Draw, Event, Next, Observed, Planned, Rhythm, Schedule};
 use crate::target::{Census, FileAccess, FileOperation, Name, Purpose};
 
 const TIMING: Timing = Timing {
@@ -243,4 +243,43 @@ fn a_node_that_refuses_service_after_a_failed_file_operation_is_restarted() {
         }
     }
     assert!(errors.len() > 100 && failing.iter().all(|kind| errors.contains(kind)));
+}
+
+#[test]
+fn traps_greet_a_node_that_starts_and_other_faults_meet_one_that_is_held() {
+    let kinds = [Kind::IoError, Kind::SlowFsync, Kind::Kill, Kind::Restart];
+    let kinds = BTreeMap::from(kinds.map(|kind| (kind, 1)));
+    let (mut failed_starts, mut held_stops) = (0, 0);
+    for seed in 0..100 {
+        let faults = drawn(seed, &kinds, &Group::only(&names("a b c"))).faults;
+        let kind_of = |id: u64| faults[id as usize - 1].action.kind();
+        for fault in &faults {
+            let awaits = |down: &&Planned| down.until == [Condition::Began(fault.id)];
+            let mut fired = fault
+                .after
+                .iter()
+                .flat_map(Condition::alternatives)
+                .filter_map(Condition::fired);
+            match &fault.action {
+                Action::IoError(error) if error.operation == FileOperation::Read => {
+                    let is_its_start = |down: &Planned| {
+                        down.action.kind().ends_nodes() && down.order[0] == fault.order[0]
+                    };
+                    failed_starts += faults
+                        .iter()
+                        .filter(awaits)
+                        .filter(|it| is_its_start(it))
+                        .count();
+                }
+                Action::Restart(_) => {
+                    held_stops += usize::from(fired.any(|id| kind_of(id) == Kind::SlowFsync))
+                }
+                _ => {}
+            }
+        }
+    }
+    assert!(
+        failed_starts >= 10 && held_stops >= 10,
+        "{failed_starts} {held_stops}"
+    );
 }

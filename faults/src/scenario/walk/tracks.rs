@@ -2,14 +2,16 @@
 
 use std::slice;
 
+use super::traps::{Occasion, ambush, is_trap, restart_after_error, traps};
 use super::{Chain, Walk, rounds, spread};
 use crate::aim::{Direction, Peers, Reach, Role, Shape};
-use crate::kinds::{Action, CrashPoint, CutAfter, Family, IoError, Kind, SlowFsync};
+use crate::kinds::{Action, CutAfter, Family, Kind};
+use crate::scenario::COSTLY_LAG_WRITES;
+use crate::scenario::commands::Offer;
 use crate::scenario::members::{remove_voter, replace};
 use crate::scenario::script::{Begun, Script};
-use crate::scenario::{COSTLY_LAG_WRITES, Scenario};
 use crate::schedule::{Condition, groups};
-use crate::target::{FileAccess, FileOperation, Name, Purpose};
+use crate::target::{Name, Purpose};
 
 /// A program may take this long to start on a busy machine, and healing cuts its command short.
 const COMMAND_MS_MIN: u64 = 1_000;
@@ -17,19 +19,19 @@ const COMMAND_MS_MIN: u64 = 1_000;
 /// By about so many election timeouts, the other tracks delay a step that needs a leader. Tracks should end together.
 const HINDERED_TIMEOUTS: f64 = 1.5;
 
-pub(super) struct Track {
+pub(crate) struct Track {
     /// The share of the densest walks that have it.
     pub percent: u64,
     /// The kinds of faults that it can be played with.
     pub takes: fn(Kind) -> bool,
     /// What else it needs.
     needs: fn(&Script<'_>) -> bool,
-    pub write: fn(&mut Walk, &mut Chain, &mut Script<'_>),
+    pub(super) write: fn(&mut Walk, &mut Chain, &mut Script<'_>),
 }
 
 macro_rules! tracks {
     ($($name:ident = $percent:literal % $write:path, with $takes:expr, if $needs:expr;)+) => {
-        $(pub(super) const $name: Track = Track {
+        $(pub(crate) const $name: Track = Track {
             percent: $percent,
             takes: $takes,
             needs: $needs,
@@ -44,17 +46,17 @@ tracks! {
     TERMS = 40 % terms, with |kind| kind == Kind::CutAfter, if has_majority;
     ROUNDS = 0 % rounds::rounds, with |kind| kind == Kind::CutAfter, if |_| false;
     LAGGARDS = 50 % laggards, with takes_node_out, if has_majority;
-    SLOW_FILES = 55 % slow_files, with |kind| kind == Kind::SlowFsync, if |_| true;
-    MORE_SLOW_FILES = 25 % slow_files, with |kind| kind == Kind::SlowFsync, if |_| true;
+    SLOW_FILES = 55 % traps, with |kind| kind == Kind::SlowFsync, if |_| true;
+    MORE_SLOW_FILES = 25 % traps, with |kind| kind == Kind::SlowFsync, if |_| true;
     LINKS = 35 % anything, with |kind| kind.family() == Family::Network, if |_| true;
-    MEMBERS = 50 % members, with Kind::needs_membership, if has_majority;
-    MORE_MEMBERS = 20 % members, with |kind| kind == Kind::MemberChange, if has_majority;
-    COMMANDS = 55 % commands, with Kind::needs_commands, if |script| !script.staging.commands.is_empty();
-    CRASHES = 30 % crashes, with |kind| kind.fires() && (kind.ends_nodes() || kind.needs_failpoints()), if |_| true;
-    ERRORS = 25 % errors, with |kind| kind.may_need_restart() && kind.needs_disk(), if |_| true;
-    RESTARTS = 10 % restarts, with stops_node, if |_| true;
+    MEMBERS = 65 % members, with Kind::needs_membership, if has_majority;
+    MORE_MEMBERS = 30 % members, with |kind| kind == Kind::MemberChange, if has_majority;
+    COMMANDS = 60 % commands, with Kind::needs_commands, if |script| !script.staging.commands.is_empty();
+    CRASHES = 35 % traps, with |kind| is_trap(kind) && (kind.ends_nodes() || kind.needs_failpoints()), if |_| true;
+    ERRORS = 35 % traps, with |kind| is_trap(kind) && kind.may_need_restart(), if |_| true;
+    RESTARTS = 15 % restarts, with stops_node, if |_| true;
     EVERYONE = 15 % everyone, with stops_node, if |_| true;
-    THREADS = 25 % threads, with Kind::needs_threads, if |_| true;
+    THREADS = 25 % traps, with Kind::needs_threads, if |_| true;
     OTHERS = 15 % anything, with has_no_track, if |_| true;
     GROUPS = 80 % anything, with |kind| !kind.needs_main_group(), if |script| script.groups.len() > 1;
     REACTIONS = 30 % reactions, with |kind| takes_node_out(kind) || kind == Kind::ResetConnections, if has_peers;
@@ -96,7 +98,7 @@ fn takes_node_out(kind: Kind) -> bool {
 /// Clocks, resources, and any other kind that no track is about.
 fn has_no_track(kind: Kind) -> bool {
     !stops_node(kind)
-        && (!kind.fires() || kind.loses_synced_data())
+        && !is_trap(kind)
         && !matches!(kind.family(), Family::Network | Family::Administration)
 }
 
@@ -111,6 +113,37 @@ fn take_out(script: &mut Script<'_>, by: Kind, node: &Name) -> Begun {
     }
 }
 
+/// Lets a node that was taken out return. It must recover or catch up.
+fn bring_back(walk: &mut Walk, script: &mut Script<'_>, node: &Name, out: Begun) {
+    let occasion = match script.planned(out).action.kind().ends_nodes() {
+        true => Occasion::Start,
+        false => Occasion::Work,
+    };
+    ambush(walk, script, node, occasion);
+    script.end(out);
+}
+
+/// Gives a node other work while it is in the middle of some: an election, a command or a shutdown.
+pub(super) fn provoke(walk: &mut Walk, script: &mut Script<'_>, node: &Name) {
+    let is_way = |kind| matches!(kind, Kind::Partition | Kind::Command | Kind::Restart);
+    let (way, offer) = (
+        script.kind(is_way),
+        script.draws.stream.pick(script.staging.commands),
+    );
+    match (way, offer) {
+        (Some(Kind::Command), Some(offer)) => send(walk, script, offer, node),
+        (Some(Kind::Restart), _) => script.bounce(Kind::Restart, Role::One, slice::from_ref(node)),
+        (Some(Kind::Partition), _) if has_majority(script) => {
+            let leader = script.aliases().swap_remove(0);
+            let victim = script.pick([&leader, &leader, node]);
+            let cut = take_out(script, Kind::Partition, victim);
+            walk.hold_until(script, Condition::Leaders(1), script.ms(3.0));
+            script.end(cut);
+        }
+        _ => {}
+    }
+}
+
 /// Leader after leader is taken out, mostly until just after the next election.
 fn leaders(walk: &mut Walk, chain: &mut Chain, script: &mut Script<'_>) {
     while let Some(kind) = walk.next(chain, script) {
@@ -118,14 +151,16 @@ fn leaders(walk: &mut Walk, chain: &mut Chain, script: &mut Script<'_>) {
             script.wait(Condition::Progress, script.ms(0.5), script.ms(4.0));
         }
         walk.pause(chain, script, script.ms(1.0), 0.1..=2.5);
-        let out = take_out(script, kind, &script.aliases()[0]);
+        let nodes = script.aliases();
+        let out = take_out(script, kind, &nodes[0]);
         walk.may_idle(script, out);
+        ambush(walk, script, &nodes[1], Occasion::Work);
         if !script.one_in(5) {
             walk.hold_until(script, Condition::Leaders(1), script.ms(4.0));
         }
         let time_ms = script.spread_ms(0.02..=2.0);
         script.sleep_ms(time_ms);
-        script.end(out);
+        bring_back(walk, script, &nodes[0], out);
         script.expect(script.ms(HINDERED_TIMEOUTS));
     }
 }
@@ -157,7 +192,7 @@ fn terms(walk: &mut Walk, chain: &mut Chain, script: &mut Script<'_>) {
 fn laggards(walk: &mut Walk, chain: &mut Chain, script: &mut Script<'_>) {
     let trailing =
         (script.staging.trailing_writes).filter(|_| !script.staging.restart_drops_trailing);
-    let lag = script.staging.timing.lag_writes(trailing, 1);
+    let lag = script.staging.timing.lag_writes(trailing);
     let lag = lag.filter(|writes| *writes < COSTLY_LAG_WRITES);
     while let Some(kind) = walk.next(chain, script) {
         walk.pause(chain, script, walk.work_ms, 0.3..=4.0);
@@ -183,32 +218,7 @@ fn laggards(walk: &mut Walk, chain: &mut Chain, script: &mut Script<'_>) {
         if chain.is_alone || script.one_in(6) {
             script.may_serve();
         }
-        script.end(away);
-    }
-}
-
-/// One kind of file is slow, which holds open whatever a node does with it.
-fn slow_files(walk: &mut Walk, chain: &mut Chain, script: &mut Script<'_>) {
-    while walk.next(chain, script).is_some() {
-        walk.pause(chain, script, walk.work_ms, 0.1..=2.0);
-        let (access, is_rare) = file_operation(script, &[FileOperation::Fsync]);
-        // The cluster does not serve while the logs of all nodes are very slow.
-        let is_on_all = script.percent(if is_rare { 60 } else { 20 });
-        let added_ms = script.spread_ms(if is_on_all && !is_rare {
-            0.03..=0.5
-        } else {
-            0.2..=4.0
-        });
-        let slow = SlowFsync {
-            target: if is_on_all { Role::All } else { Role::One },
-            path: access.path,
-            added_ms,
-        };
-        let node = walk.node(script);
-        let slow = begin_on_disks(script, Action::SlowFsync(slow), &node);
-        let time_ms = spread(script, walk.work_ms, 4.0..=16.0).max(added_ms);
-        walk.hold(script, time_ms);
-        script.end(slow);
+        bring_back(walk, script, &node, away);
     }
 }
 
@@ -239,20 +249,25 @@ fn members(walk: &mut Walk, chain: &mut Chain, script: &mut Script<'_>) {
             _ => {
                 let (learner, timeouts) = (
                     script.percent(learner_percent),
-                    script.pick([0.2, 0.5, 2.0]),
+                    script.pick([0.2, 0.2, 1.0]),
                 );
                 remove_voter(script, &node, learner, timeouts)
             }
         };
         walk.may_idle(script, change);
+        if !empties && script.percent(walk.provoking_percent / 2) {
+            provoke(walk, script, &node);
+        }
         let time_ms = script.spread_ms(0.05..=5.0);
         script.sleep_ms(time_ms);
         if empties {
             // A join takes a cluster that serves.
             script.must_serve();
+        } else {
+            ambush(walk, script, &node, Occasion::Work);
         }
         script.end(change);
-        script.expect(script.ms(4.0 + HINDERED_TIMEOUTS));
+        script.expect(script.ms(HINDERED_TIMEOUTS + if empties { 4.0 } else { 0.0 }));
         if empties && let Some(by) = script.kind(takes_node_out).filter(|_| script.one_in(2)) {
             script.await_transition(change);
             script.sleep_into_start();
@@ -273,151 +288,28 @@ fn commands(walk: &mut Walk, chain: &mut Chain, script: &mut Script<'_>) {
     while walk.next(chain, script).is_some()
         && let Some(offer) = script.draws.stream.pick(&offers)
     {
-        walk.pause(chain, script, walk.work_ms, 0.1..=4.0);
-        let target = match offer.does {
-            Some(Purpose::Transfer) => Role::One,
-            _ => script.pick([Role::One, Role::One, Role::Leader, Role::All]),
-        };
+        // A command may be a program, whose start takes the nodes' processor time.
+        walk.pause(chain, script, script.ms(1.0), 0.3..=6.0);
         let node = walk.node(script);
-        let command = script.command(offer, target, &[node], 1);
-        leave_running(walk, script, command);
+        if script.one_in(3) {
+            ambush(walk, script, &node, Occasion::Work);
+        }
+        send(walk, script, offer, &node);
     }
+}
+
+fn send(walk: &mut Walk, script: &mut Script<'_>, offer: &Offer, node: &Name) {
+    let target = match offer.does {
+        Some(Purpose::Transfer) => Role::One,
+        _ => script.pick([Role::One, Role::One, Role::Leader, Role::All]),
+    };
+    let command = script.command(offer, target, slice::from_ref(node), 1);
+    leave_running(walk, script, command);
 }
 
 fn leave_running(walk: &mut Walk, script: &mut Script<'_>, command: Begun) {
     script.end_beside(command, (2 * walk.work_ms).max(COMMAND_MS_MIN), Vec::new());
     walk.loose.push(command);
-}
-
-/// Nodes crash at file operations and failpoints. A rule on all nodes hits the first that gets there.
-fn crashes(walk: &mut Walk, chain: &mut Chain, script: &mut Script<'_>) {
-    while let Some(kind) = walk.next(chain, script) {
-        walk.pause(chain, script, walk.work_ms, 0.3..=3.0);
-        let target = script.pick([Role::One, Role::One, Role::All]);
-        let crash = if script.one_in(4) {
-            script.early_crash()
-        } else {
-            script.due_crash(Scenario::Walk)
-        };
-        let Some(action) = (match kind {
-            Kind::CrashPoint => Some(Action::CrashPoint(CrashPoint { target, ..crash })),
-            Kind::Failpoint => script.due_failpoint(Scenario::Walk, target),
-            _ => script.drawn_for(kind, Role::One),
-        }) else {
-            return;
-        };
-        let node = walk.node(script);
-        let armed = begin_on_disks(script, action, &node);
-        await_firing(walk, script, armed);
-    }
-}
-
-/// File operations fail, the rare ones most often. So do the reads of a node that starts.
-fn errors(walk: &mut Walk, chain: &mut Chain, script: &mut Script<'_>) {
-    while let Some(kind) = walk.next(chain, script) {
-        walk.pause(chain, script, walk.work_ms, 0.5..=5.0);
-        let (node, (mut access, is_rare)) = (
-            walk.node(script),
-            file_operation(script, FileOperation::ALL),
-        );
-        let target = if is_rare && script.one_in(3) {
-            Role::All
-        } else {
-            Role::One
-        };
-        let down = (script.has(Kind::Kill) && script.one_in(4))
-            .then(|| script.take_out(Kind::Kill, &node));
-        if down.is_some() && !script.one_in(3) {
-            access.operation = FileOperation::Read;
-        }
-        let action = match kind {
-            Kind::IoError => Action::IoError(IoError {
-                target,
-                operation: access.operation,
-                path: access.path,
-                once: !script.one_in(4),
-            }),
-            _ if let Some(action) = script.drawn_for(kind, target) => action,
-            _ => return,
-        };
-        let failing = begin_on_disks(script, action, &node);
-        script.end_each(down);
-        await_firing(walk, script, failing);
-        restart_after_error(walk, script, failing);
-    }
-}
-
-/// A node may refuse to serve after an error until it is restarted. Meanwhile, other faults meet one that went on.
-fn restart_after_error(walk: &mut Walk, script: &mut Script<'_>, error: Begun) {
-    let groups = script.groups;
-    let group = script.planned(error).reach.own(groups);
-    if script.has(Kind::Kill) && group.is_none_or(|group| !group.spared.contains(&Kind::Kill)) {
-        let stalled = Condition::Stalled(walk.stall_ms).into();
-        let due = Condition::Within(stalled, spread(script, walk.work_ms, 1.0..=30.0));
-        walk.loose.push(script.restart_after(error, due));
-    }
-}
-
-/// Begins a rule that keeps to its node, and so greets one that is down when it starts.
-fn begin_on_disks(script: &mut Script<'_>, action: Action, node: &Name) -> Begun {
-    let can_precede_start = action.kind().can_precede_start();
-    let rule = script.begin(action, slice::from_ref(node));
-    script.planned(rule).exact = can_precede_start;
-    rule
-}
-
-/// Ends a fault soon after it has fired.
-fn await_firing(walk: &Walk, script: &mut Script<'_>, rule: Begun) {
-    let fired = Condition::Fired(script.planned(rule).id);
-    walk.hold_until(script, fired, 6 * walk.work_ms);
-    let time_ms = spread(script, walk.work_ms, 0.02..=2.0);
-    script.sleep_ms(time_ms);
-    script.end(rule);
-}
-
-/// Draws one of these operations on a kind of file that the nodes are known to use, or else on any file. Also returns
-/// whether it is rare. Each kind is as likely as any other, however seldom it occurs.
-fn file_operation(script: &mut Script<'_>, operations: &[FileOperation]) -> (FileAccess, bool) {
-    let census = script.staging.census.iter();
-    let known = Vec::from_iter(census.filter(|(access, _)| operations.contains(&access.operation)));
-    let most = known.iter().map(|(_, count)| **count).max().unwrap_or(0);
-    match script
-        .draws
-        .stream
-        .pick(&known)
-        .filter(|_| !script.one_in(6))
-    {
-        Some((access, count)) => ((*access).clone(), **count < most / 4),
-        None => {
-            let operation = *script
-                .draws
-                .stream
-                .pick(operations)
-                .unwrap_or(&FileOperation::Fsync);
-            let is_usual = matches!(operation, FileOperation::Write | FileOperation::Fsync);
-            (FileAccess::new(operation, "*"), !is_usual)
-        }
-    }
-}
-
-/// One thread after another is held, for up to a few election timeouts.
-fn threads(walk: &mut Walk, chain: &mut Chain, script: &mut Script<'_>) {
-    while let Some(kind) = walk.next(chain, script) {
-        walk.pause(chain, script, walk.work_ms, 0.02..=0.5);
-        let (node, target) = (
-            walk.node(script),
-            script.pick([Role::One, Role::Leader, Role::All]),
-        );
-        let Some(trap) = script.aimed(kind, target, &[node]) else {
-            return;
-        };
-        // Most traps catch a thread at once.
-        let caught = Condition::Fired(script.planned(trap).id);
-        script.wait(caught, walk.work_ms / 2, 6 * walk.work_ms);
-        let time_ms = script.spread_ms(0.04..=4.0);
-        script.sleep_ms(time_ms);
-        script.end(trap);
-    }
 }
 
 /// A node is stopped again and again: while it starts, while it catches up, or just after that.
@@ -429,11 +321,16 @@ fn restarts(walk: &mut Walk, chain: &mut Chain, script: &mut Script<'_>) {
             script.must_serve();
         }
         let node = walk.node(script);
-        for again in 0..script.pick([1, 2, 3]) {
+        for again in 0..script.pick([1, 1, 2, 3]) {
             if again > 0 {
                 script.sleep_into_start();
             }
-            script.bounce(kind, Role::One, slice::from_ref(&node));
+            if kind == Kind::Restart {
+                ambush(walk, script, &node, Occasion::Work);
+            }
+            let down = script.take_out(kind, &node);
+            script.sleep(0.01..=0.1);
+            bring_back(walk, script, &node, down);
         }
     }
 }
@@ -454,7 +351,8 @@ fn everyone(walk: &mut Walk, chain: &mut Chain, script: &mut Script<'_>) {
         );
         let time_ms = spread(script, walk.work_ms, 0.05..=1.0);
         script.sleep_ms(time_ms);
-        script.end(down);
+        let node = walk.node(script);
+        bring_back(walk, script, &node, down);
     }
 }
 
@@ -486,7 +384,7 @@ fn reactions(walk: &mut Walk, chain: &mut Chain, script: &mut Script<'_>) {
         }
         let (out, time_ms) = (take_out(script, kind, &node), script.spread_ms(0.05..=3.0));
         walk.hold(script, time_ms);
-        script.end(out);
+        bring_back(walk, script, &node, out);
     }
 }
 

@@ -14,7 +14,7 @@ use crate::judge::outcome::Outcome;
 use crate::notes::drivers::{Obstacle, TestsOver};
 use crate::notes::{Note, Noted};
 use crate::notice::UnavailableFault;
-use crate::search::campaign::generator::Purpose;
+use crate::search::campaign::planner::Purpose;
 use crate::search::images;
 use crate::search::run_summary::RunSummary;
 use crate::symptom::Likeness;

@@ -2,21 +2,21 @@ use super::*;
 use crate::exit::Exit;
 use crate::judge::outcome::Outcome;
 use crate::plan::parse_options;
-use crate::search::campaign::generator::Unasked;
+use crate::search::campaign::planner::Unasked;
 use crate::search::campaign::report::{render, save};
-use crate::search::campaign::{PlanGenerator, RUNS_UNLIMITED, junit};
+use crate::search::campaign::{Planner, RUNS_UNLIMITED, junit};
 use crate::search::signature::Signature;
 use crate::store::RunFolder;
 
 fn campaign(options: &str, runs_max: u64) -> Campaign {
     let args = parse_options(&Vec::from_iter(options.split_whitespace())).unwrap();
-    let (plan, generator) = PlanGenerator::or_fixed(&args.plan, Some(6_000), 1, false).unwrap();
+    let (plan, planner) = Planner::or_fixed(&args.plan, Some(6_000), 1, false).unwrap();
     let rules = Rules {
         time_ms: 3_600_000,
         replays: 3,
         ..Rules::default()
     };
-    Campaign::of_cell(Cell::new(plan, generator), runs_max, rules)
+    Campaign::of_cell(Cell::new(plan, planner), runs_max, rules)
 }
 
 /// Records a run that took as long as planned, and has no history.

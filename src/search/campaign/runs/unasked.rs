@@ -10,7 +10,7 @@ use super::{Campaign, Job};
 use crate::judge::outcome::Outcome;
 use crate::plan::format::Plan;
 use crate::search::campaign::Doubt;
-use crate::search::campaign::generator::{Purpose, Unasked};
+use crate::search::campaign::planner::{Lessons, Purpose, Unasked};
 use crate::search::run_summary::{DISK_CONTROLS, RunSummary};
 use crate::store::RunFolder;
 use crate::symptom::{Fingerprint, SymptomKind};
@@ -20,14 +20,18 @@ impl Campaign {
     /// Learns what a run was made to find out, and notes on it what the campaign's choice may have caused.
     pub(super) fn learn_unasked(&mut self, job: &Job, run: &mut RunSummary, outcome: &Outcome) {
         let is_invalid = run.verdict == Verdict::Invalid;
-        let generator = self.cells[job.cell].generator.as_mut();
-        let Some(generator) = generator.filter(|_| !run.interrupted) else {
+        let planner = self.cells[job.cell].planner.as_mut();
+        let Some(planner) = planner.filter(|_| !run.interrupted) else {
             return;
         };
         match &job.purpose {
             Purpose::TextTrial => {
                 let history = outcome.judged.as_ref().map(|(history, _)| history);
-                if !generator.learn_text(history) {
+                let has_read_text = planner
+                    .lessons
+                    .has_read_text
+                    .insert(Lessons::has_read_back(history) == Some(true));
+                if !*has_read_text {
                     run.doubt = Some(Doubt::Text);
                     // A system that refuses texts, or cannot return them, has only answered the question.
                     run.is_suspect &= !run.crashes.is_empty();
@@ -38,7 +42,7 @@ impl Campaign {
                 // A crash or a wrong answer is no less wrong with another size or workload.
                 let has_worked =
                     has_served(outcome) || is_invalid && !run.fingerprint().is_some_and(is_stuck);
-                run.doubt = generator.learn_setting(unasked, run, has_worked);
+                run.doubt = planner.space.unasked.learn(unasked, run, has_worked);
                 if *unasked == Unasked::StrictDisks && is_invalid && has_lost_names(outcome) {
                     run.passes_on_ext4 = Some(0);
                     self.urgent

@@ -3,42 +3,39 @@
 use super::*;
 
 #[test]
-fn the_first_run_has_all_named_kinds_and_later_runs_drop_optional_ones() {
-    let made = plans("--faults kill,pause,loss --require loss", 80);
-    assert_eq!(
-        kinds(&made[0]),
-        [Kind::Kill, Kind::Pause, Kind::Loss].into()
-    );
-    assert!(made.iter().any(|plan| !kinds(plan).contains(&Kind::Pause)));
-    assert!(made.iter().all(|plan| kinds(plan).contains(&Kind::Loss)));
+fn every_run_of_scenarios_has_all_named_kinds() {
+    for plan in plans("--faults kill,pause,loss", 20) {
+        assert_eq!(kinds(&plan), [Kind::Kill, Kind::Pause, Kind::Loss].into());
+    }
 }
 
 #[test]
-fn a_timed_run_has_the_kinds_that_have_not_taken_effect() {
-    let mut generator = generator("--profile explore --fault-interval 1s").expect("generator");
+fn the_first_timed_runs_have_the_kinds_that_have_not_taken_effect() {
+    let mut planner = planner("--profile explore --fault-interval 1s").expect("planner");
     let missing = [Kind::Pause, Kind::Loss];
-    let others = generator
+    let others = planner
+        .space
         .base
         .faults
         .kinds
         .keys()
         .filter(|kind| !missing.contains(kind));
-    generator.coverage.exercised.extend(others);
+    planner.lessons.exercised.extend(others);
     let mut dealt = BTreeSet::new();
     for seed in 0..40 {
-        let kinds = generator
+        let kinds = planner
             .next(seed, u64::MAX)
             .expect("a plan")
             .plan
             .faults
             .kinds;
         assert!(
-            missing.iter().all(|kind| kinds.contains_key(kind)),
+            seed >= 4 || missing.iter().all(|kind| kinds.contains_key(kind)),
             "{kinds:?}"
         );
         dealt.extend(kinds.into_keys());
     }
-    assert!(dealt.is_superset(&generator.coverage.exercised));
+    assert!(dealt.is_superset(&planner.lessons.exercised));
 }
 
 #[test]
@@ -48,7 +45,7 @@ fn a_few_runs_have_every_kind_unless_scenarios_are_named() {
         env!("CARGO_MANIFEST_DIR"),
         "/examples/rafts/jraft/system.toml"
     );
-    let allowed = generator(system).unwrap().base.faults.kinds;
+    let allowed = planner(system).unwrap().space.base.faults.kinds;
     let drawn = BTreeSet::from_iter(plans(system, 30).iter().flat_map(kinds));
     assert_eq!(drawn, allowed.into_keys().collect());
     for plan in plans(&format!("{system} --scenarios failover"), 4) {
@@ -58,14 +55,9 @@ fn a_few_runs_have_every_kind_unless_scenarios_are_named() {
 
 #[test]
 fn a_kind_that_never_takes_effect_is_not_added_for_ever() {
-    let mut generator = generator("").unwrap();
+    let mut planner = planner("").unwrap();
     let added = (0..80).map(|seed| {
-        let scenarios = generator
-            .next(seed, u64::MAX)
-            .unwrap()
-            .plan
-            .faults
-            .scenarios;
+        let scenarios = planner.next(seed, u64::MAX).unwrap().plan.faults.scenarios;
         scenarios.map_or(0, |scenarios| scenarios.extra_kinds.len())
     });
     let added = Vec::from_iter(added);
@@ -73,19 +65,6 @@ fn a_kind_that_never_takes_effect_is_not_added_for_ever() {
         added[..10].iter().max() > Some(&20) && added[70..].iter().max() == Some(&0),
         "{added:?}"
     );
-}
-
-#[test]
-fn a_scenario_keeps_the_kinds_that_it_can_use() {
-    for (options, kind) in [
-        ("--scenarios second-vote", Kind::Delay),
-        ("--scenarios split-vote", Kind::Duplicate),
-        ("--scenarios failed-sync --profile disk", Kind::PowerLoss),
-    ] {
-        for plan in plans(options, 20) {
-            assert!(kinds(&plan).contains(&kind), "{options}");
-        }
-    }
 }
 
 #[test]

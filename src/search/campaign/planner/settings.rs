@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use faults::Timing;
 use faults::scenario::{COSTLY_LAG_WRITES, Load};
 use systems::definition::{Definition, Setting};
 use workloads::Workload;
@@ -11,6 +12,7 @@ use super::bags::ShuffleBags;
 use crate::plan::deterministic::frugal_rate;
 use crate::plan::format::{Plan, WorkloadPlan};
 use crate::plan::options::PlanArgs;
+use crate::plan::scenarios::NOMINAL_ELECTION_MS;
 
 /// Operations per election timeout; 0 is unlimited. Some bugs need a busy cluster. Others need an
 /// idle one, where no later write repairs or hides the damage.
@@ -24,22 +26,25 @@ const LEAST_WRITING_RATES: (u64, u64) = (40, 150);
 const WRITING_RATE_MAX: u64 = 1_000;
 const WALK_WRITING_RATES: (u64, u64) = (15, 120);
 /// The largest value is a little above 1 MiB, the most common limit of a batch or a message.
-pub(super) const LARGE_VALUE_BYTES: u64 = 1_280 << 10;
+const LARGE_VALUE_BYTES: u64 = 1_280 << 10;
+/// So many updates leave some hundred keys, and with large values several megabytes. That doubles the cost of a run.
+const PRELOADS: [u64; 6] = [0, 0, 0, 0, 0, 600];
 /// Each client program is a process, often of an interpreter. More would starve the nodes.
 const CLIENT_PROGRAMS_MAX: u64 = 10;
 
 /// What the load of a run is chosen for.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Needs {
-    pub load: Load,
-    pub election_ms: u64,
-    pub snapshot_writes: Option<u64>,
+    load: Load,
+    is_walk: bool,
+    election_ms: u64,
+    snapshot_writes: Option<u64>,
     /// How many writes a node must miss to need a snapshot.
-    pub lag_writes: Option<u64>,
-    pub has_client_programs: bool,
-    pub takes_large_values: bool,
-    pub is_deterministic: bool,
-    pub is_walk: bool,
+    lag_writes: Option<u64>,
+    has_client_programs: bool,
+    may_preload: bool,
+    takes_large_values: bool,
+    is_deterministic: bool,
 }
 
 /// The values among which the settings of a load vary.
@@ -54,6 +59,28 @@ struct Cards {
 }
 
 impl Needs {
+    pub(super) fn of(
+        plan: &Plan,
+        (load, is_walk): (Load, bool),
+        timing: Option<Timing>,
+        stores_text: bool,
+    ) -> Self {
+        let trailing = plan
+            .trailing_writes()
+            .filter(|_| !plan.can_drop_trailing_writes());
+        Needs {
+            load,
+            is_walk,
+            election_ms: timing.map_or(NOMINAL_ELECTION_MS, |it| it.election_ms),
+            snapshot_writes: timing.and_then(|it| it.snapshot_writes),
+            lag_writes: timing.and_then(|it| it.lag_writes(trailing)),
+            has_client_programs: (plan.system.client()).is_ok_and(|it| it.command().is_some()),
+            may_preload: is_walk && load == Load::Writes && !plan.has_only_tests(),
+            takes_large_values: stores_text && plan.takes_large_values(),
+            is_deterministic: plan.deterministic.is_some(),
+        }
+    }
+
     fn has_costly_lag(self) -> bool {
         self.load == Load::Snapshots && self.lag_writes >= Some(COSTLY_LAG_WRITES)
     }
@@ -83,7 +110,12 @@ impl Needs {
         Cards {
             rates: rates.into(),
             timeouts_ms,
-            clients: &[5, 10],
+            // The start of a program can cost as much as the rest of a walk.
+            clients: if self.has_client_programs {
+                &[3, 5]
+            } else {
+                &[4, 10]
+            },
             keys,
             read_percent,
             ..any
@@ -162,27 +194,8 @@ impl Needs {
     }
 }
 
-/// Returns the cluster sizes to choose from.
-pub(super) fn sizes(plan: &Plan, definition: &Definition, typed: &PlanArgs) -> Vec<usize> {
-    let listed = &definition.vary.nodes;
-    match typed.nodes.is_none()
-        && plan.system.hosts.is_empty()
-        && !listed.is_empty()
-        && definition.group.as_deref() == definition.main_group()
-    {
-        true => listed.iter().map(|nodes| *nodes as usize).collect(),
-        false => vec![plan.system.main_count()],
-    }
-}
-
-/// Deals the system's options. A value gives way to one that fewer of the run's scenarios have `met`:
-/// each is played only a few times, and a bug may need it together with one value.
-pub(super) fn vary_options(
-    plan: &mut Plan,
-    definition: &Definition,
-    bags: &mut ShuffleBags,
-    met: impl Fn(&str, &str) -> usize,
-) {
+/// Deals the system's options.
+pub(super) fn vary_options(plan: &mut Plan, definition: &Definition, bags: &mut ShuffleBags) {
     // A binary that replaces the embedded system may lack its options.
     if definition.program.embedded.is_some() && plan.system.binary.is_some() {
         return;
@@ -196,20 +209,13 @@ pub(super) fn vary_options(
     });
     for (name, values) in &definition.vary.options {
         // An option that is not declared is for the usual main group.
-        if !definition.options.contains_key(name)
-            && definition.group.as_deref() != definition.main_group()
+        let is_foreign = !definition.options.contains_key(name)
+            && definition.group.as_deref() != definition.main_group();
+        let is_timeout = matches!(&definition.timing.election_ms, Some(Setting::Option { option, .. }) if option == name);
+        if !(is_foreign || is_timeout && may_be_slowed)
+            && let Some(value) = bags.deal(&format!("option {name}"), values)
         {
-            continue;
-        }
-        // Scenarios stretch with the election timeout, so a longer one is mostly slower.
-        let rivals = match &definition.timing.election_ms {
-            Some(Setting::Option { option, .. }) if option == name && may_be_slowed => continue,
-            Some(Setting::Option { option, .. }) if option == name => &[],
-            _ => &values[..],
-        };
-        let dealt = bags.deal(&format!("option {name}"), values);
-        if let Some(value) = dealt.iter().chain(rivals).min_by_key(|it| met(name, it)) {
-            (plan.system.options.entry(name.clone())).or_insert_with(|| value.clone());
+            plan.system.options.entry(name.clone()).or_insert(value);
         }
     }
     // The listed values are compatible with each other, but may conflict with the user's options.
@@ -282,6 +288,14 @@ pub(super) fn vary_load(
         &mut load.timeout_ms,
         cards.timeouts_ms,
     );
+    if needs.may_preload {
+        bags.vary(
+            "preload",
+            &typed.preload,
+            &mut load.preload_updates,
+            &PRELOADS,
+        );
+    }
     let usual = workload.defaults();
     let lives = match workload.data == Some(Data::Watch) {
         // A watch ends with its key, and should last through a whole scenario.
@@ -309,12 +323,14 @@ pub(super) fn vary_load(
     let has_room =
         matches!(needs.load, Load::Any | Load::Writes | Load::Snapshots) && !needs.has_costly_lag();
     if needs.takes_large_values && has_room {
-        let large = &mut load.large_value_bytes;
+        // They make most of the bytes of a preload.
+        let sizes = [0, 0, 0, 0, 0, LARGE_VALUE_BYTES];
+        let sizes = &sizes[if load.preload_updates > 0 { 5 } else { 0 }..];
         bags.vary(
             "large values",
             &typed.large_values,
-            large,
-            &[0, 0, 0, 0, 0, LARGE_VALUE_BYTES],
+            &mut load.large_value_bytes,
+            sizes,
         );
     }
     let clients_max = if needs.has_client_programs {

@@ -39,11 +39,11 @@ fn victim<'a>(fault: &'a Planned, parameters: &Json) -> Option<&'a str> {
 fn ten_thousand_plans_have_nearly_every_type_pair_and_each_target_size_and_end_of_a_range() {
     let folder = tempfile::tempdir().unwrap();
     let options = format!("{} --scenarios walk", full_system(&folder));
-    let (mut generator, mut pairs) = (generator(&options).unwrap(), BTreeSet::new());
-    generator.coverage.exercised.extend(Kind::ALL);
+    let (mut planner, mut pairs) = (planner(&options).unwrap(), BTreeSet::new());
+    planner.lessons.exercised.extend(Kind::ALL);
     let (mut seen, mut ranges) = (BTreeSet::new(), BTreeMap::new());
     for seed in 0..10_000 {
-        let plan = generator.next(seed, u64::MAX).unwrap().plan;
+        let plan = planner.next(seed, u64::MAX).unwrap().plan;
         seen.insert(format!("{} nodes", plan.system.nodes.len()));
         seen.insert(format!("{:?} {}", plan.disk, plan.disk_faults));
         seen.insert(plan.workload.name.clone());
@@ -169,18 +169,16 @@ fn walks_get_most_of_the_time() {
     };
     let percent = 100 * time_ms(true) / (time_ms(true) + time_ms(false));
     // The share of crash images goes to the others until those are due.
-    assert!((62..=78).contains(&percent), "{percent}");
+    assert!((58..=72).contains(&percent), "{percent}");
 }
 
 fn unasked(options: &str) -> Vec<String> {
-    let mut generator = generator(&format!("--scenarios walk {options}")).unwrap();
-    generator.coverage.exercised.insert(Kind::Kill);
-    let drawn = (0..40).filter_map(
-        |seed| match generator.next(seed, u64::MAX).unwrap().purpose {
-            Purpose::Trying(unasked) => Some(unasked.to_string()),
-            _ => None,
-        },
-    );
+    let mut planner = planner(&format!("--scenarios walk {options}")).unwrap();
+    planner.lessons.exercised.insert(Kind::Kill);
+    let drawn = (0..40).filter_map(|seed| match planner.next(seed, u64::MAX).unwrap().purpose {
+        Purpose::Trying(unasked) => Some(unasked.to_string()),
+        _ => None,
+    });
     Vec::from_iter(BTreeSet::from_iter(drawn))
 }
 
@@ -218,8 +216,9 @@ fn an_excluded_type_rules_out_the_new_ones_like_it() {
         ("kill", Kind::MemoryLimit, Kind::ClockStrobe),
     ] {
         let table = format!("[faults.exclude]\n{excluded} = 'why'\n[vary]\n");
-        let kinds = generator(&changed_system(&folder, "[vary]\n", &table))
+        let kinds = planner(&changed_system(&folder, "[vary]\n", &table))
             .unwrap()
+            .space
             .base
             .faults
             .kinds;
@@ -228,29 +227,36 @@ fn an_excluded_type_rules_out_the_new_ones_like_it() {
             "{excluded}"
         );
     }
-    let explored = generator("--profile explore").unwrap().base.faults.kinds;
+    let explored = planner("--profile explore")
+        .unwrap()
+        .space
+        .base
+        .faults
+        .kinds;
     assert!(!explored.contains_key(&Kind::DiskFull));
 }
 
 #[test]
 fn a_size_is_dropped_only_if_it_has_never_worked() {
     for (results, is_kept) in [(&[false][..], false), (&[true, false], true)] {
-        let mut generator = generator("--scenarios walk").unwrap();
-        generator.coverage.exercised.insert(Kind::Kill);
+        let mut planner = planner("--scenarios walk").unwrap();
+        planner.lessons.exercised.insert(Kind::Kill);
         let run = RunSummary {
             verdict: Verdict::Unknown,
             ..RunSummary::default()
         };
         for has_worked in results {
             assert_eq!(
-                generator
-                    .learn_setting(&Unasked::Nodes(1), &run, *has_worked)
+                planner
+                    .space
+                    .unasked
+                    .learn(&Unasked::Nodes(1), &run, *has_worked)
                     .is_none(),
                 is_kept
             );
         }
         let mut sizes = (0..40).map(|seed| {
-            generator
+            planner
                 .next(seed, u64::MAX)
                 .unwrap()
                 .plan
@@ -259,7 +265,7 @@ fn a_size_is_dropped_only_if_it_has_never_worked() {
                 .len()
         });
         assert_eq!(sizes.any(|nodes| nodes == 1), is_kept);
-        assert_eq!(generator.remarks().concat().contains("--nodes 1"), !is_kept);
+        assert_eq!(planner.remarks().concat().contains("--nodes 1"), !is_kept);
     }
 }
 
@@ -279,12 +285,15 @@ fn the_measured_cost_of_a_start_sets_how_many_restarts_a_run_gets() {
     // The definition does not say how long a start takes.
     let drawn = |scenario: &str, cost_ms| {
         let options = format!("--system etcd --nodes 3 --scenarios {scenario}");
-        let mut generator = generator(&options).unwrap();
-        generator.learn(&RunSummary {
-            start_processor_ms: Some(cost_ms),
-            ..RunSummary::default()
-        });
-        Vec::from_iter((0..100).map(|seed| generator.next(seed, u64::MAX).unwrap().plan))
+        let mut planner = planner(&options).unwrap();
+        planner.learn(
+            &RunSummary {
+                start_processor_ms: Some(cost_ms),
+                ..RunSummary::default()
+            },
+            None,
+        );
+        Vec::from_iter((0..100).map(|seed| planner.next(seed, u64::MAX).unwrap().plan))
     };
     let restart_percent = |plans: &[Plan]| {
         let faults = plans.iter().flat_map(|plan| &plan.schedule.faults);

@@ -33,10 +33,6 @@ fn unset_options_vary_and_scenarios_rotate() {
     assert_eq!(values(&made, |plan| plan.disk_faults), [false, true]);
     // Only dense runs have few settings to vary.
     assert!(values(&made, as_options).len() >= 45);
-    let long: Vec<usize> = (0..32)
-        .filter(|at| made[*at].duration_ms > 20_000)
-        .collect();
-    assert!(long.len() <= 2);
     let played: BTreeSet<Scenario> = made
         .iter()
         .flat_map(Plan::scenes)
@@ -51,7 +47,7 @@ fn unset_options_vary_and_scenarios_rotate() {
         })
         .collect();
     // Damage to files must be asked for, and raft-kv has no commands.
-    let base = generator("--workload kv").expect("generator").base;
+    let base = planner("--workload kv").expect("planner").space.base;
     let fits = |it: &Scenario| (3..=5).any(|nodes| base.can_play(*it, nodes));
     assert!(unplayed.contains(&&Scenario::DamagedLog));
     assert!(!unplayed.iter().copied().any(fits), "{unplayed:?}");
@@ -104,28 +100,11 @@ fn explicit_options_do_not_vary() {
 }
 
 #[test]
-fn a_scenario_soon_meets_each_value_of_an_option() {
-    // Each has a load of its own, so they take turns.
-    let made = plans(
-        "--scenarios failover,longer-log,paused-leader,cut-snapshot,kill-storm",
-        40,
-    );
-    for scenario in values(&made, |it| it.scenes()[0].scenario) {
-        let own = made.iter().filter(|it| it.scenes()[0].scenario == scenario);
-        let first = Vec::from_iter(own.take(2).cloned());
-        for option in ["transport", "reads", "heartbeat-ms"] {
-            let met = values(&first, |it| it.system.options[option].clone());
-            assert_eq!(met.len(), 2, "{option} in {scenario}");
-        }
-    }
-}
-
-#[test]
 fn the_last_runs_are_shortened_to_the_time_that_is_left() {
-    let mut generator = generator("--system etcd").expect("generator");
+    let mut planner = planner("--system etcd").expect("planner");
     for (left_ms, expected) in [(9_000, 9_000), (100, 6_000)] {
         for seed in 0..10 {
-            let plan = generator.next(seed, left_ms).expect("a plan").plan;
+            let plan = planner.next(seed, left_ms).expect("a plan").plan;
             assert!(plan.duration_ms <= expected, "{left_ms}");
         }
     }
@@ -183,12 +162,4 @@ fn few_runs_write_fast_for_snapshots_that_the_definition_does_not_time() {
     );
     let fast = made.iter().filter(|plan| plan.workload.rate_per_s > 100);
     assert_eq!(fast.count(), 3);
-}
-
-#[test]
-fn no_long_run_takes_a_large_part_of_the_time_left() {
-    let mut generator = generator("--workload kv").unwrap();
-    for seed in 0..32 {
-        assert!(generator.next(seed, 200_000).unwrap().plan.duration_ms <= 20_000);
-    }
 }

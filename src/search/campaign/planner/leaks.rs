@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use systems::definition::Definition;
 
-use super::PlanGenerator;
+use super::Planner;
 use crate::plan::format::Plan;
 use crate::search::run_summary::RunSummary;
 
@@ -23,20 +23,26 @@ pub(super) struct Leaks {
 }
 
 impl Leaks {
-    /// Takes in a run with these choices. Returns one that is now known to leak.
-    fn learn(&mut self, choices: BTreeSet<Choice>, has_leaked: bool) -> Option<Choice> {
+    /// Takes in a run with these choices.
+    fn learn(&mut self, choices: BTreeSet<Choice>, has_leaked: bool) {
         match (&mut self.suspects, has_leaked) {
             (_, false) => self.sound.extend(choices),
             (Some(suspects), true) => suspects.retain(|suspect| choices.contains(suspect)),
             (None, true) => self.suspects = Some(choices),
         }
-        let suspects = self.suspects.as_mut()?;
-        suspects.retain(|suspect| !self.sound.contains(suspect));
-        // Without a sound run, the nodes may leak whatever is chosen.
-        let is_settled = suspects.len() == 1 && !self.sound.is_empty();
-        let culprit = self.suspects.take_if(|_| is_settled)?.pop_first()?;
-        self.avoided.insert(culprit.clone());
-        Some(culprit)
+        let is_settled = |suspects: &mut BTreeSet<Choice>| {
+            suspects.retain(|suspect| !self.sound.contains(suspect));
+            // Without a sound run, the nodes may leak whatever is chosen.
+            suspects.len() == 1 && !self.sound.is_empty()
+        };
+        self.avoided
+            .extend(self.suspects.take_if(is_settled).into_iter().flatten());
+    }
+
+    pub(super) fn remarks(&self) -> impl Iterator<Item = String> {
+        self.avoided.iter().map(|(option, value)| {
+            format!("later runs go without {option}={value}, since its traffic passes the relay of plain mode by")
+        })
     }
 
     /// Returns whether the leaks so far may be due to a choice.
@@ -58,7 +64,7 @@ impl Leaks {
     }
 }
 
-impl PlanGenerator {
+impl Planner {
     /// Takes in whether a run's nodes passed the relay by. Returns whether they did, and later runs may not.
     pub(in crate::search::campaign) fn learn_leak(
         &mut self,
@@ -75,14 +81,11 @@ impl PlanGenerator {
         let mut choices = BTreeSet::from_iter(plan.system.options.clone());
         choices.retain(|(option, value)| {
             let mut listed = definition.vary.options.get(option).into_iter().flatten();
-            !self.base.system.options.contains_key(option) && listed.any(|other| other != value)
+            !self.space.base.system.options.contains_key(option)
+                && listed.any(|other| other != value)
         });
-        if let Some((option, value)) = self.leaks.learn(choices, has_leaked) {
-            self.remarks.push(format!(
-                "later runs go without {option}={value}, since its traffic passes the relay of plain mode by"
-            ));
-        }
-        has_leaked && self.leaks.are_avoidable()
+        self.lessons.leaks.learn(choices, has_leaked);
+        has_leaked && self.lessons.leaks.are_avoidable()
     }
 }
 
@@ -93,11 +96,12 @@ mod tests {
     /// Each run is its values, and `!` if it leaks. Returns the culprits, and whether leaks seem avoidable.
     fn after(runs: &str) -> (String, bool) {
         let mut leaks = Leaks::default();
-        let culprits = runs.split(' ').filter_map(|run| {
+        for run in runs.split(' ') {
             let values = run.trim_end_matches('!').chars().enumerate();
             let choices = values.map(|(option, value)| (option.to_string(), value.to_string()));
-            Some(leaks.learn(choices.collect(), run.ends_with('!'))?.1)
-        });
+            leaks.learn(choices.collect(), run.ends_with('!'));
+        }
+        let culprits = leaks.avoided.iter().map(|(_, value)| &**value);
         (culprits.collect(), leaks.are_avoidable())
     }
 

@@ -23,13 +23,13 @@ fn images_that_are_named_come_from_a_tour_or_else_from_timed_faults() {
 
 #[test]
 fn a_long_campaign_records_tours_and_other_runs_until_a_control_fails() {
-    let mut generator = generator("").expect("generator");
+    let mut planner = planner("").expect("planner");
     let mut seeds = 0..;
     let mut tours_after = |run: RunSummary| {
-        generator.learn(&run);
+        planner.learn(&run, None);
         let plans = (&mut seeds)
             .take(60)
-            .map(|seed| generator.next(seed, u64::MAX).expect("a plan").plan);
+            .map(|seed| planner.next(seed, u64::MAX).expect("a plan").plan);
         let recorded = plans.filter(|plan| plan.images.is_some());
         Vec::from_iter(recorded.map(|plan| {
             plan.scenes()
@@ -61,29 +61,35 @@ fn a_tour_has_the_smallest_cluster_unless_the_size_is_given() {
 #[test]
 fn the_boots_of_images_grow_with_the_campaign() {
     for (searched_s, booting_s) in [(120, 30), (200, 50), (3_600, 60)] {
-        let mut generator = generator("").unwrap();
-        generator.learn(&RunSummary {
-            elapsed_ms: searched_s * 1_000,
-            ..RunSummary::default()
-        });
-        let images = (0..60).find_map(|seed| generator.next(seed, u64::MAX).unwrap().plan.images);
+        let mut planner = planner("").unwrap();
+        planner.learn(
+            &RunSummary {
+                elapsed_ms: searched_s * 1_000,
+                ..RunSummary::default()
+            },
+            None,
+        );
+        let images = (0..60).find_map(|seed| planner.next(seed, u64::MAX).unwrap().plan.images);
         assert_eq!(images.unwrap().time_ms, booting_s * 1_000);
     }
 }
 
 #[test]
 fn images_wait_longer_and_are_booted_singly_if_a_start_takes_much_processor_time() {
-    let mut generator = generator("").unwrap();
+    let mut planner = planner("").unwrap();
     let mut seeds = 0..;
     let mut after = |searched_s: u64| {
-        generator.learn(&RunSummary {
-            elapsed_ms: searched_s * 1_000,
-            start_processor_ms: Some(1_000),
-            ..RunSummary::default()
-        });
-        let mut next = |seed| generator.next(seed, u64::MAX).unwrap().plan.images;
+        planner.learn(
+            &RunSummary {
+                elapsed_ms: searched_s * 1_000,
+                start_processor_ms: Some(1_000),
+                ..RunSummary::default()
+            },
+            None,
+        );
+        let mut next = |seed| planner.next(seed, u64::MAX).unwrap().plan.images;
         let images = (&mut seeds).take(60).find_map(&mut next);
-        (images, generator.remark_on_images().unwrap_or_default())
+        (images, planner.remark_on_images().unwrap_or_default())
     };
     let (images, remarks) = after(1_400);
     assert!(images.is_none() && remarks.contains("no crash images: each needs a start"));

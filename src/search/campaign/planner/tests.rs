@@ -1,33 +1,40 @@
 mod images;
 mod kinds;
+mod opening;
 mod strategies;
 mod variation;
 mod walks;
 
+use faults::Profile;
+use faults::scenario::State;
+
+use super::staging::crashes_a_node;
 use super::*;
+use crate::plan::{self, scenarios};
 
 const RAFT_KV: &str = include_str!("../../../../systems/raft-kv.toml");
 
-pub(super) fn generator(options: &str) -> Result<PlanGenerator, PlanError> {
+fn planner(options: &str) -> Result<Planner, PlanError> {
     let words: Vec<&str> = options.split_whitespace().collect();
-    PlanGenerator::new(&plan::parse_options(&words).expect("options").plan, None, 7)
+    let typed = plan::parse_options(&words).expect("options").plan;
+    Ok(Planner::or_fixed(&typed, None, 7, false)?.1.unwrap())
 }
 
 /// The plans of a campaign in which every scenario is played and every fault takes effect.
 fn plans(options: &str, count: u64) -> Vec<Plan> {
-    let mut generator = generator(options).expect(options);
+    let mut planner = planner(options).expect(options);
     let run = |seed| {
-        let plan = generator.next(seed, u64::MAX).expect(options).plan;
-        if generator.is_untimed() {
-            generator.set_timing(None);
+        let plan = planner.next(seed, u64::MAX).expect(options).plan;
+        if planner.space.is_untimed() {
+            planner.space.set_timing(None);
         }
-        generator.coverage.exercised.extend(kinds(&plan));
+        planner.lessons.exercised.extend(kinds(&plan));
         plan
     };
     (0..count).map(run).collect()
 }
 
-pub(super) fn kinds(plan: &Plan) -> BTreeSet<Kind> {
+fn kinds(plan: &Plan) -> BTreeSet<Kind> {
     plan.schedule
         .faults
         .iter()
@@ -75,20 +82,20 @@ fn every_system_workload_and_profile_makes_plans() {
 
 #[test]
 fn a_failed_timing_measurement_leaves_only_walks() {
-    let mut generator = generator("--system zookeeper").expect("generator");
-    let measuring = generator.next(1, u64::MAX).expect("a plan").plan;
+    let mut planner = planner("--system zookeeper").expect("planner");
+    let measuring = planner.next(1, u64::MAX).expect("a plan").plan;
     let scenes = measuring.scenes().iter().map(|it| it.scenario);
     assert_eq!(Vec::from_iter(scenes), [Scenario::Failover]);
     assert_eq!(Plan::parse(&measuring.to_toml()), Ok(measuring));
-    generator.set_timing(None);
+    planner.space.set_timing(None);
     assert!((1..9).all(|seed| {
-        generator
+        planner
             .next(seed, u64::MAX)
             .unwrap()
             .plan
             .has_scene(Scenario::Walk)
     }));
-    assert!(generator.remarks()[0].contains("no failover was seen"));
+    assert!(planner.remarks()[0].contains("no failover was seen"));
 }
 
 #[test]
@@ -114,7 +121,7 @@ fn scenarios_that_cannot_be_played_are_refused() {
             "needs the workload register or kv",
         ),
     ] {
-        let error = generator(options).expect_err(options).to_string();
+        let error = planner(options).expect_err(options).to_string();
         assert!(error.contains(expected), "{options}: {error}");
     }
 }
@@ -137,7 +144,7 @@ fn scenarios_are_played_if_any_size_has_room_for_them() {
     let folder = tempfile::tempdir().expect("a folder");
     let system = changed_system(&folder, "\nnodes = 5\n", "\nnodes = 2\n");
     assert_ne!(plans(&system, 1)[0].scenes(), []);
-    let two = generator(&format!("{system} --nodes 2")).expect("generator");
+    let two = planner(&format!("{system} --nodes 2")).expect("planner");
     assert!(two.remarks()[0].contains("hint: --nodes 3"));
 }
 
@@ -176,15 +183,18 @@ fn power_losses_on_disks_that_forgive_a_missing_directory_sync_are_pointed_out()
         ("--profile disk", "power-loss", false),
     ] {
         let folder = tempfile::tempdir().unwrap();
-        let mut generator = generator(&format!("{} {options}", undeclared(&folder))).unwrap();
+        let mut planner = planner(&format!("{} {options}", undeclared(&folder))).unwrap();
         for seed in 0..20 {
-            generator.next(seed, u64::MAX).unwrap();
+            planner.next(seed, u64::MAX).unwrap();
         }
-        generator.learn(&RunSummary {
-            exercised: vec![exercised.to_owned()],
-            ..RunSummary::default()
-        });
-        let remarks = generator.remarks().concat();
+        planner.learn(
+            &RunSummary {
+                exercised: vec![exercised.to_owned()],
+                ..RunSummary::default()
+            },
+            None,
+        );
+        let remarks = planner.remarks().concat();
         assert_eq!(remarks.contains("--disk strict"), has_remark, "{options}");
     }
 }
@@ -205,6 +215,6 @@ fn power_losses_are_drawn_wherever_the_nodes_run_unless_they_are_excluded() {
         let mut faults = made.iter().flat_map(|plan| &plan.schedule.faults);
         assert_eq!(faults.any(cuts_power), expected, "{options}");
     }
-    let refusal = generator("--faults kill --exclude kill").unwrap_err();
+    let refusal = planner("--faults kill --exclude kill").unwrap_err();
     assert!(refusal.to_string().contains("--exclude names it"));
 }

@@ -4,7 +4,7 @@ use faults::Profile;
 use faults::kinds::Kind;
 use faults::scenario::{Load, Scenario};
 
-use super::{Drawn, PlanGenerator};
+use super::{Drawn, Planner};
 use crate::plan::PlanError;
 use crate::plan::format::Plan;
 use crate::plan::images::{ImagePlan, TOUR_KINDS};
@@ -38,7 +38,7 @@ pub(super) struct Images {
     /// Whether a run has found that no image can be judged.
     has_obstacle: bool,
     /// How many runs were drawn for images.
-    runs: u64,
+    pub runs: u64,
     searched_ms: u64,
 }
 
@@ -53,87 +53,74 @@ impl Images {
     }
 }
 
-impl PlanGenerator {
+impl Planner {
     /// Returns the processor time of this many starts of the cluster.
     fn starts_ms(&self, count: u64) -> u64 {
-        self.start_cost_ms.unwrap_or(0) * self.base.system.nodes.len() as u64 * count
+        self.lessons.start_cost_ms.unwrap_or(0) * self.space.base.system.nodes.len() as u64 * count
     }
 
     fn have_images_waited(&self) -> bool {
-        self.images.searched_ms >= DUE_AFTER_MS.max(self.starts_ms(DUE_AFTER_STARTS))
-    }
-
-    pub(super) fn names_images(&self) -> bool {
-        self.named().contains(&Scenario::CrashImages)
+        self.lessons.images.searched_ms >= DUE_AFTER_MS.max(self.starts_ms(DUE_AFTER_STARTS))
     }
 
     /// Returns whether the options leave images to the campaign. They count as crash points.
     fn may_draw_images(&self) -> bool {
-        let (faults, asked) = (&self.base.faults, self.typed.scenarios.scenarios.as_deref());
+        let (faults, asked) = (
+            &self.space.base.faults,
+            self.space.typed.scenarios.scenarios.as_deref(),
+        );
         asked.is_none_or(|text| text == "all")
             && faults.profile == Profile::Explore
             && !faults.required
             && faults.kinds.contains_key(&Kind::CrashPoint)
     }
 
-    pub(super) fn are_images_due(&self, plan: &Plan, left_ms: u64) -> bool {
-        self.names_images()
-            || self.may_draw_images()
-                && self.have_images_waited()
-                && left_ms >= LEFT_MS_MIN
-                && !self.images.has_obstacle
-                // An omission may have removed it.
-                && plan.faults.kinds.contains_key(&Kind::CrashPoint)
-                && plan.why_no_images().is_none()
+    pub(super) fn are_images_due(&self, run: &Drawn) -> bool {
+        self.may_draw_images()
+            && self.have_images_waited()
+            && run.left_ms >= LEFT_MS_MIN
+            && !self.lessons.images.has_obstacle
+            // An omission may have removed it.
+            && run.plan.faults.kinds.contains_key(&Kind::CrashPoint)
+            && run.plan.why_no_images().is_none()
     }
 
     /// Says why a campaign that is long enough for images has none.
     pub(super) fn remark_on_images(&self) -> Option<String> {
-        let is_due = self.may_draw_images() && self.images.searched_ms >= DUE_AFTER_MS;
+        let is_due = self.may_draw_images() && self.lessons.images.searched_ms >= DUE_AFTER_MS;
         let is_costly = self.starts_ms(1) >= HEAVY_START_MS && !self.have_images_waited();
         let costly = "each needs a start of the cluster, which takes much processor time \
                       (hint: --scenarios crash-images)";
-        let why = (self.base.why_no_images().or(is_costly.then_some(costly)))
-            .filter(|_| is_due && self.images.runs == 0)?;
+        let why = (self
+            .space
+            .base
+            .why_no_images()
+            .or(is_costly.then_some(costly)))
+        .filter(|_| is_due && self.lessons.images.runs == 0)?;
         Some(format!("no crash images: {why}"))
     }
 
     /// Returns whether the campaign could have booted images, and has not.
     pub(super) fn lacks_images(&self) -> bool {
-        (self.names_images() || self.may_draw_images())
-            && self.base.why_no_images().is_none()
-            && !self.images.has_recorded
-    }
-
-    /// Says why the images that were asked for cannot be judged.
-    pub(super) fn refusal_of_images(&self, run: &RunSummary) -> Option<String> {
-        let why = run
-            .images
-            .as_ref()?
-            .obstacle
-            .as_ref()
-            .filter(|_| self.names_images())?;
-        Some(format!("no crash image could be judged: {why}"))
+        (self.space.names_images() || self.may_draw_images())
+            && self.space.base.why_no_images().is_none()
+            && !self.lessons.images.has_recorded
     }
 
     /// Draws a run to record: the tour, and in turn with it a walk, or else faults at fixed times.
     pub(super) fn draw_images(&mut self, drawn: &mut Drawn) -> Result<(), PlanError> {
-        let plan = &mut drawn.plan;
-        let walk = self
+        let (plan, space) = (&mut drawn.plan, &self.space);
+        let walk = space
             .playable(plan)
-            .contains(&Scenario::Walk)
-            .then_some(Scenario::Walk);
-        let has_scripts =
-            self.names_images() || self.wanted.iter().any(|other| *other != Scenario::Walk);
-        let has_tour = has_scripts
-            && !self.wanted.is_empty()
-            && self.timing(plan)?.is_some()
+            .into_iter()
+            .find(|it| *it == Scenario::Walk);
+        let has_tour = space.wanted.iter().any(|other| *other != Scenario::Walk)
+            && space.timing(plan)?.is_some()
             && plan.can_play(Scenario::CrashImages, plan.system.main_count());
-        let is_tour = has_tour && (walk.is_none() || self.images.runs.is_multiple_of(2));
-        self.images.runs += 1;
+        let is_tour = has_tour && (walk.is_none() || self.lessons.images.runs.is_multiple_of(2));
         if is_tour {
             // More nodes write the same files, and make each boot dearer.
-            self.use_smallest_cluster(plan);
+            self.space.use_smallest_cluster(plan);
             let faults = &mut plan.faults;
             (faults.kinds).retain(|kind, _| {
                 faults.required || TOUR_KINDS.contains(kind) || faults.must_have.contains(kind)
@@ -147,9 +134,9 @@ impl PlanGenerator {
     }
 
     fn add_images(&self, plan: &mut Plan, left_ms: u64) {
-        let searched_ms = self.images.searched_ms.max(DUE_AFTER_MS);
+        let searched_ms = self.lessons.images.searched_ms.max(DUE_AFTER_MS);
         let least_ms = BOOTING_MS_MIN.min(searched_ms / SEARCHED_PER_BOOTING);
-        let most_ms = match self.named().len() {
+        let most_ms = match self.space.named.len() {
             1 => BOOTING_MS_MAX,
             // The boots leave little room for other runs.
             _ => (plan
@@ -163,12 +150,12 @@ impl PlanGenerator {
         // Scenarios can take twice as long as planned.
         let fitting_ms = left_ms.saturating_sub(2 * plan.duration_ms).min(most_ms);
         let images = ImagePlan {
-            time_ms: self.run_time_ms.unwrap_or(fitting_ms),
-            required: self.names_images(),
+            time_ms: self.space.run_time_ms.unwrap_or(fitting_ms),
+            required: self.space.names_images(),
             // If they are asked for, no other runs compete with them.
-            is_heavy: !self.names_images() && self.starts_ms(1) >= HEAVY_START_MS,
+            is_heavy: !self.space.names_images() && self.starts_ms(1) >= HEAVY_START_MS,
             ..ImagePlan::default()
         };
-        plan.boot_images(images, &self.typed);
+        plan.boot_images(images, &self.space.typed);
     }
 }
