@@ -7,6 +7,7 @@ import shutil
 import statistics
 import subprocess
 import tempfile
+import time
 import tomllib
 from collections import Counter, defaultdict
 from dataclasses import dataclass
@@ -109,6 +110,7 @@ class System:
         command += [f"--time={runner.arguments.time}", f"--seed={seed}", f"--store={store}"]
         command += ["--explain=0%", "--replays=0"]
         environment = os.environ | {"CANARY_LOG": str(log)}
+        minute_ms = 1000 * (time.time() + 60)
         with (store / "output.txt").open("w") as output:
             subprocess.run(command, stdout=output, stderr=output, env=environment, check=False)
         summary = store / f"campaign-{seed}/campaign.json"
@@ -116,8 +118,16 @@ class System:
             raise Failure(f"the campaign has no result: see {output.name}")
         for data in store.glob("campaign-*/*/nodes/*/data"):
             shutil.rmtree(data)
-        processes = {(canary, process) for canary, _, process in map(str.split, log.read_text().splitlines())}
-        return dict(Counter(canary for canary, _ in processes))
+        hits = [line.split("\t") for line in log.read_text().splitlines()]
+        invalid = {run["folder"] for run in json.loads(summary.read_text())["runs"] if run["verdict"] == "invalid"}
+        processes = {(canary, process) for canary, _, process, _ in hits}
+        runs = {(canary, folder.rpartition("/nodes/")[0]) for canary, _, _, folder in hits}
+        return {
+            "hits": dict(Counter(canary for canary, _ in processes)),
+            "early": sorted({canary for canary, time_ms, _, _ in hits if int(time_ms) < minute_ms}),
+            "runs": dict(Counter(canary for canary, _ in runs)),
+            "invalid": dict(Counter(canary for canary, run in runs if run in invalid)),
+        }
 
 
 def add_options(parser: argparse.ArgumentParser) -> None:
@@ -134,27 +144,33 @@ def measure(runner: Runner, arguments: argparse.Namespace) -> None:
     for system in systems:
         runner.once(system.out, system.build)
 
-    def hits_of(trial: tuple[int, System]) -> Json:
+    def result_of(trial: tuple[int, System]) -> Json:
         seed, system = trial
         store = runner.out / f"{system.name}-{arguments.time}-{seed}"
         return runner.once(store, lambda: system.run_campaign(runner, store, seed), seed=seed)
 
     trials = list(product(arguments.seeds, systems))
-    hits = dict(zip(trials, runner.each(hits_of, trials), strict=True))
+    results = dict(zip(trials, runner.each(result_of, trials), strict=True))
 
     def print_row(name: str, counts: list[int], remark: str) -> None:
         print(f"{name:<16}{''.join(f'{count:>6}' for count in counts)}  {remark}")
 
     def print_total(name: str, among: list[System]) -> None:
-        counts = [sum(len(hits[seed, system]) for system in among) for seed in arguments.seeds]
         canaries = sum(len(system.table["canary"]) for system in among)
-        print_row(name, counts, f"of {canaries} triggered, {statistics.mean(counts):.1f} on average\n")
+        for field, remark in ("hits", f"of {canaries} triggered"), ("early", "of them in the first minute"):
+            counts = [sum(len(results[seed, system][field]) for system in among) for seed in arguments.seeds]
+            print_row(name, counts, f"{remark}, {statistics.mean(counts):.1f} on average")
+        print()
 
     print_row("seed", list(arguments.seeds), "")
     for system in systems:
         for canary in system.table["canary"]:
-            counts = [hits[seed, system].get(canary["id"], 0) for seed in arguments.seeds]
-            print_row(canary["id"], counts, canary["trigger"])
+            hits, runs, invalid = (
+                [results[seed, system][field].get(canary["id"], 0) for seed in arguments.seeds]
+                for field in ("hits", "runs", "invalid")
+            )
+            harm = f" (open: {sum(invalid)} of {sum(runs)} runs are invalid)" if canary.get("open") else ""
+            print_row(canary["id"], hits, canary["trigger"] + harm)
         print_total(system.name, [system])
     print_total("all", systems)
 
