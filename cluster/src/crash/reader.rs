@@ -150,16 +150,18 @@ impl<T> Report<T> {
 
 /// Returns the lines before a report that give its cause: a logger's entry with the same message and
 /// the error in another field, as zap writes before it panics, what Go's runtime prints before it aborts,
-/// or the exception that Python raised it from.
+/// or the exception that Python raised it from, or failed to start with.
 fn cause_among(mut preface: Vec<String>, crash: &Crash) -> Vec<String> {
     let Some(last) = preface.last() else {
         return preface;
     };
+    let is_failed_start =
+        crash.message.starts_with("Fatal Python error: ") && preface[0].contains("<frozen ");
     if (crash.message.strip_prefix("panic: ")).is_some_and(|message| last.contains(message))
         || crash.message.starts_with("fatal error: ") && last.starts_with("runtime: ")
     {
         preface.drain(..preface.len() - 1);
-    } else if !last.contains("exception was the direct cause") {
+    } else if !last.contains("exception was the direct cause") && !is_failed_start {
         preface.clear();
     }
     preface

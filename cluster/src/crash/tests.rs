@@ -230,6 +230,11 @@ fn only_the_report_itself_names_an_error() {
              File \"kv.py\", line 3, in <module>\n    assert error != EIO\nRuntimeError: no log"
         )
     };
+    let fatal_after = |file: &str| {
+        format!(
+            "  File \"{file}\", line 3, in <module>\nOSError: [Errno 5]\nFatal Python error: no path"
+        )
+    };
     let zap = r#"{"level":"panic","msg":"no log","error":"input/output error"}"#;
     for (log, is_named) in [
         (
@@ -246,6 +251,8 @@ fn only_the_report_itself_names_an_error() {
             true,
         ),
         (format!("{zap}\nfatal error: a gap{stack}"), false),
+        (fatal_after("<frozen getpath>"), true),
+        (fatal_after("kv.py"), false),
         (
             format!("panic: a gap{stack}\nsync: input/output error"),
             false,
