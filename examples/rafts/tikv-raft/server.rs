@@ -448,11 +448,14 @@ fn main() -> Result<(), Box<dyn Error>> {
         .map_err(|error| error.to_string())?;
     thread::spawn(move || {
         // With a fixed number of threads, requests that wait for a majority would hold up all others.
-        for request in server.incoming_requests() {
+        let error = loop {
             let (node, clients) = (sender.clone(), clients.clone());
-            thread::spawn(move || http::serve(request, &node, &clients));
-        }
-        eprintln!("Error: tiny_http accepts no more clients after a failed accept");
+            match server.recv() {
+                Ok(request) => thread::spawn(move || http::serve(request, &node, &clients)),
+                Err(error) => break error,
+            };
+        };
+        eprintln!("Error: tiny_http accepts no more clients after a failed accept: {error}");
         std::process::exit(1);
     });
     let stored = journal.snapshot.clone();
