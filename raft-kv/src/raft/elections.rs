@@ -16,7 +16,7 @@ impl Raft {
         let due_ms = self.election_due_ms;
         self.reset_election_timer();
         self.leader = None;
-        if !self.votes(&self.config.name) {
+        if !self.may_stand() {
             self.role = Role::Follower;
             return self.trace_role();
         }

@@ -92,6 +92,17 @@ impl Raft {
         self.members_index = index;
     }
 
+    /// Returns whether this node stands for election. Until the loss of its vote is committed, the others may
+    /// need that vote, and it may have the longest log (dissertation, 4.2.2).
+    pub(super) fn may_stand(&self) -> bool {
+        let name = &self.config.name;
+        let voted_before = || {
+            let before = self.members_as_of(self.members_index - 1);
+            before.get(name).is_some_and(|member| !member.learner)
+        };
+        self.votes(name) || self.members_index > self.commit && voted_before()
+    }
+
     /// Steps down once this leader's removal is committed (dissertation, 4.2.2).
     pub(super) fn leave_if_removed(&mut self) {
         // `RemovedLeaderCountsItself` needs the removed leader to keep leading.

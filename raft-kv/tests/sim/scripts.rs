@@ -121,6 +121,22 @@ fn a_removed_leader_that_counts_itself_commits_without_a_majority() {
     });
 }
 
+/// The other voter needs its vote, and has the shorter log. So only it can be elected.
+#[test]
+fn a_leader_that_alone_knows_of_its_removal_is_elected_again() {
+    let mut cluster = ScriptedCluster::new(2, &members(2, 0), Reads::ReadIndex, Bugs::default());
+    cluster.elect(0, &[1]);
+    cluster.reach(0, &[1], 2);
+    assert!(cluster.change(0, remove(0)));
+    cluster.reach(0, &[], 40);
+    assert_ne!(cluster.nodes[0].role(), Role::Leader);
+    assert!(!cluster.is_elected(1, &[0]));
+    assert!(cluster.is_elected(0, &[1]));
+    cluster.reach(0, &[1], 2);
+    assert_ne!(cluster.nodes[0].role(), Role::Leader);
+    assert!(cluster.is_elected(1, &[]) && cluster.broken_rule().is_none());
+}
+
 /// Returns whether the old leader, isolated with `with`, serves a read after a new leader commits.
 fn is_stale(cluster: &mut ScriptedCluster, with: &[usize], next: usize, voters: &[usize]) -> bool {
     cluster.elect(next, voters);
