@@ -102,7 +102,7 @@ impl Lessons {
 }
 
 impl Planner {
-    /// Returns whether a script needs a snapshot, of which the definition says nothing.
+    /// Returns whether a script needs a snapshot, and the definition does not say when one is taken.
     pub(super) fn is_hopeless(&self, scenario: Scenario) -> bool {
         let space = &self.space;
         scenario.load() == Load::Snapshots && space.named.is_empty() && !space.base.has_snapshots()
