@@ -42,7 +42,8 @@ class Runner:
 
     @cached_property
     def build(self) -> str:
-        return hashlib.sha256(self.whitewater.read_bytes()).hexdigest()[:12]
+        with self.whitewater.open("rb") as file:
+            return hashlib.file_digest(file, "sha256").hexdigest()[:12]
 
     def ask(self, *words: str | Path) -> Json:
         command = [self.whitewater, *words, "--json", "--quiet"]
