@@ -22,6 +22,7 @@ mod register;
 mod reveal;
 mod set;
 mod stack;
+mod table;
 mod versioned_register;
 
 use histories::{Operation, Operations, Value};

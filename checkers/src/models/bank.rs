@@ -144,26 +144,26 @@ impl Model for Bank {
     }
 
     fn initial(&self, _part: Option<&Value>) -> Balances {
-        Arc::clone(&self.initial)
+        self.initial.fork()
     }
 
     fn step(&self, state: &Balances, op: &BankOp) -> Option<Balances> {
         match op {
             BankOp::Bound(bound) => bound.step(state),
-            BankOp::Read(found) => (state == found).then(|| Arc::clone(state)),
+            BankOp::Read(found) => (state == found).then(|| state.fork()),
             BankOp::Refused(transfer) => (self.may_overdraw
                 || balance(state, &transfer.from) < transfer.amount)
-                .then(|| Arc::clone(state)),
+                .then(|| state.fork()),
             BankOp::Transfer(Transfer { from, to, amount }) => {
                 let held = balance(state, from).checked_sub(*amount);
                 let held = held.filter(|held| self.may_overdraw || *held >= 0)?;
                 if from == to || *amount == 0 {
-                    return Some(Arc::clone(state));
+                    return Some(state.fork());
                 }
                 let raised = balance(state, to).checked_add(*amount)?;
-                let mut state = Arc::clone(state);
-                set_balance(Arc::make_mut(&mut state), from, held);
-                set_balance(Arc::make_mut(&mut state), to, raised);
+                let mut state = state.fork();
+                set_balance(&mut state, from, held);
+                set_balance(&mut state, to, raised);
                 Some(state)
             }
         }
@@ -192,7 +192,7 @@ impl Model for Bank {
 
     fn leaves(&self, op: &BankOp, among: &[&BankOp]) -> Option<Balances> {
         match op {
-            BankOp::Read(found) => Some(Arc::clone(found)),
+            BankOp::Read(found) => Some(found.fork()),
             BankOp::Bound(bound) => projection::share_one_bound(among.iter().copied())
                 .then(|| bound.leaves(&self.initial))
                 .flatten(),
@@ -249,7 +249,7 @@ impl Model for Bank {
     }
 
     fn state_bytes(&self, state: &Balances) -> usize {
-        size_of::<Self::State>() + 64 + state.len() * size_of::<(Arc<str>, i64)>()
+        state.own_bytes()
     }
 
     fn describe(&self, op: &BankOp) -> String {
@@ -319,8 +319,8 @@ pub enum BankOp {
     Transfer(Transfer),
     /// Found less than the amount in the source account.
     Refused(Transfer),
-    /// Found these nonzero balances, sorted by account.
-    Read(Arc<Vec<(Arc<str>, i64)>>),
+    /// Found these nonzero balances.
+    Read(Balances),
     /// An operation projected onto a bound of a balance. Parsing never produces this variant.
     Bound(Bound),
 }

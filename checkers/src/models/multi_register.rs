@@ -1,18 +1,17 @@
 //! Several registers, read and written together in transactions.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use histories::{Operation, Value};
 
 use super::reads_from;
+use super::table::Table;
 use super::{Descriptor, FEWER_CLIENTS, Object};
 use super::{InitialError, parse_initial};
 use crate::model::erased::Erased;
 use crate::model::{
     Model, ModelError, NilReads, Recorded, Touches, is_blank, is_known, key_of, show,
 };
-use crate::sort::sort_few;
 
 pub(super) static MULTI_REGISTER: Descriptor = Descriptor {
     name: "multi-register",
@@ -33,7 +32,7 @@ const STATES_MAX: usize = 1_024;
 /// The model `multi-register`: a transaction reads and writes some registers at one instant.
 #[derive(Debug, Clone)]
 pub struct MultiRegister {
-    initial: Vec<(Value, Value)>,
+    initial: Table<Value, Value>,
     nil_reads: NilReads,
 }
 
@@ -55,13 +54,10 @@ impl MultiRegister {
     /// Registers start with the values of the map `initial`, all others with nil.
     pub fn new(initial: Option<&Value>, nil_reads: NilReads) -> Result<Self, InitialError> {
         let expected = "a map from register to value, as {x 0, y 0}";
-        let mut initial = parse_initial("multi-register", initial, expected, |map| match map {
-            Value::Map(entries) => Some(entries.to_vec()),
+        let initial = parse_initial("multi-register", initial, expected, |map| match map {
+            Value::Map(entries) => Some(entries.iter().cloned().collect()),
             _ => None,
         })?;
-        // Keeps the first value of each register.
-        sort_few(&mut initial, |(register, _)| register.clone());
-        initial.dedup_by(|a, b| a.0 == b.0);
         Ok(MultiRegister { initial, nil_reads })
     }
 
@@ -110,7 +106,7 @@ impl MultiRegister {
 }
 
 impl Model for MultiRegister {
-    type State = Arc<Vec<(Value, Value)>>;
+    type State = Table<Value, Value>;
     type Op = Transaction;
 
     fn name(&self) -> &'static str {
@@ -164,22 +160,18 @@ impl Model for MultiRegister {
     }
 
     fn initial(&self, _part: Option<&Value>) -> Self::State {
-        Arc::new(self.initial.clone())
+        self.initial.fork()
     }
 
     fn step(&self, state: &Self::State, op: &Transaction) -> Option<Self::State> {
-        let mut state = Arc::clone(state);
+        let mut state = state.fork();
         for step in &op.steps {
-            let place = state.binary_search_by(|(register, _)| register.cmp(step.register()));
-            match (step, place) {
-                (Step::Read(_, value), Ok(at)) if state[at].1 == *value => {}
+            match step {
                 // A register without an entry holds nil.
-                (Step::Read(_, Value::Nil), Err(_)) => {}
-                (Step::Read(..), _) => return None,
-                (Step::Write(_, value), Ok(at)) => Arc::make_mut(&mut state)[at].1 = value.clone(),
-                (Step::Write(register, value), Err(at)) => {
-                    Arc::make_mut(&mut state).insert(at, (register.clone(), value.clone()));
+                Step::Read(register, value) => {
+                    (state.get(register).unwrap_or(&Value::Nil) == value).then_some(())?;
                 }
+                Step::Write(register, value) => state.set(register, Some(value.clone())),
             }
         }
         Some(state)
@@ -234,7 +226,7 @@ impl Model for MultiRegister {
             }
             states = longer;
         }
-        Some(states.into_iter().map(Arc::new).collect())
+        Some(states.into_iter().map(Table::from_iter).collect())
     }
 
     /// A transaction that reads or writes every register determines the state.
@@ -249,16 +241,15 @@ impl Model for MultiRegister {
         if !all.map(Step::register).all(is_determined) {
             return None;
         }
-        let mut state = self.initial.clone();
+        let mut state = self.initial.fork();
         for (register, value) in left {
-            match state.binary_search_by(|(r, _)| r.cmp(register)) {
-                Ok(at) => state[at].1 = value.clone(),
-                // Nil is ambiguous: it may have been written, or the register may have no entry.
-                Err(_) if value.is_nil() => return None,
-                Err(at) => state.insert(at, (register.clone(), value.clone())),
+            // Nil is ambiguous: it may have been written, or the register may have no entry.
+            if value.is_nil() && state.get(register).is_none() {
+                return None;
             }
+            state.set(register, Some(value.clone()));
         }
-        Some(Arc::new(state))
+        Some(state)
     }
 
     fn touches(&self, op: &Transaction) -> Option<Touches> {
@@ -280,7 +271,7 @@ impl Model for MultiRegister {
     }
 
     fn state_bytes(&self, state: &Self::State) -> usize {
-        size_of::<Self::State>() + state.len() * size_of::<(Value, Value)>()
+        state.own_bytes()
     }
 
     fn describe(&self, op: &Transaction) -> String {
@@ -293,7 +284,8 @@ impl Model for MultiRegister {
     }
 
     fn describe_state(&self, state: &Self::State) -> String {
-        let entries: Vec<String> = state.iter().map(|(r, v)| format!("{r} = {v}")).collect();
+        let mut entries = Vec::from_iter(state.shown().iter().map(|(r, v)| format!("{r} = {v}")));
+        entries.extend((entries.len() < state.len()).then(|| "…".to_owned()));
         format!("the registers are ({})", entries.join(", "))
     }
 }

@@ -1,12 +1,12 @@
 //! A set with add, remove, membership tests and full reads.
 
 use std::collections::BTreeSet;
-use std::slice;
 use std::sync::Arc;
 
 use histories::{Operation, Value};
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use super::table::Table;
 use super::{Descriptor, Object};
 use super::{InitialError, parse_initial};
 use crate::model::erased::Erased;
@@ -33,6 +33,9 @@ const MISSED_MAX: usize = 4;
 const SHOWN_MAX: usize = 5;
 /// `states_after` gives up if its states would have more elements than this in total.
 const NAMED_MAX: usize = 1 << 16;
+
+/// The elements whose membership differs from the initial set.
+type Changed = Table<Element, ()>;
 
 /// The model `set`: each key is a set.
 ///
@@ -63,24 +66,24 @@ impl Set {
         self.initial.binary_search(&element.value).is_ok()
     }
 
-    fn is_in(&self, state: &[Element], element: &Element) -> bool {
-        self.starts_in(element) != state.binary_search(element).is_ok()
+    fn is_in(&self, state: &Changed, element: &Element) -> bool {
+        self.starts_in(element) != state.get(element).is_some()
     }
 
     /// Returns `state` with the element's membership set to `is_in`.
-    fn with(&self, state: &Arc<Vec<Element>>, element: &Element, is_in: bool) -> Arc<Vec<Element>> {
-        Arc::new(match state.binary_search(element) {
-            Ok(at) if self.starts_in(element) == is_in => [&state[..at], &state[at + 1..]].concat(),
-            Err(at) if self.starts_in(element) != is_in => {
-                [&state[..at], slice::from_ref(element), &state[at..]].concat()
-            }
-            Ok(_) | Err(_) => return Arc::clone(state),
-        })
+    fn with(&self, state: &Changed, element: &Element, is_in: bool) -> Changed {
+        let mut state = state.fork();
+        state.set(element, (self.starts_in(element) != is_in).then_some(()));
+        state
     }
 
     /// Returns whether the set has exactly these elements.
-    fn holds(&self, state: &[Element], set: &Value, elements: &[Value]) -> bool {
-        let differ = state.iter().filter(|element| element.set == *set);
+    fn holds(&self, state: &Changed, set: &Value, elements: &[Value]) -> bool {
+        if elements.len() > self.initial.len() + state.len() {
+            return false;
+        }
+        let differ = state.iter().map(|(element, ())| element);
+        let differ = differ.filter(|element| element.set == *set);
         let (removed, added): (Vec<_>, Vec<_>) =
             differ.partition(|element| self.starts_in(element));
         let is_in = |value: &Value| self.is_in(state, &Element::of(set, value));
@@ -90,16 +93,15 @@ impl Set {
     }
 
     /// Returns the state in which `set` has exactly these elements.
-    fn holding(&self, set: &Value, elements: &BTreeSet<&Value>) -> Arc<Vec<Element>> {
+    fn holding(&self, set: &Value, elements: &BTreeSet<&Value>) -> Changed {
         let initial = self.initial.iter().collect();
         let differ = elements.symmetric_difference(&initial);
-        Arc::new(differ.map(|value| Element::of(set, value)).collect())
+        differ.map(|value| (Element::of(set, value), ())).collect()
     }
 }
 
 impl Model for Set {
-    /// The elements whose membership differs from the initial set, sorted.
-    type State = Arc<Vec<Element>>;
+    type State = Changed;
     type Op = SetOp;
 
     fn name(&self) -> &'static str {
@@ -163,7 +165,7 @@ impl Model for Set {
     }
 
     fn initial(&self, _part: Option<&Value>) -> Self::State {
-        Arc::default()
+        Changed::default()
     }
 
     fn step(&self, state: &Self::State, op: &SetOp) -> Option<Self::State> {
@@ -177,11 +179,9 @@ impl Model for Set {
                 .is_in(state, element)
                 .then(|| self.with(state, element, false)),
             SetOp::Contains(element, found) => {
-                (self.is_in(state, element) == *found).then(|| Arc::clone(state))
+                (self.is_in(state, element) == *found).then(|| state.fork())
             }
-            SetOp::ReadAll(set, elements) => {
-                self.holds(state, set, elements).then(|| Arc::clone(state))
-            }
+            SetOp::ReadAll(set, elements) => self.holds(state, set, elements).then(|| state.fork()),
         }
     }
 
@@ -323,7 +323,7 @@ impl Model for Set {
         }
         let other = [Value::from(other)];
         read.insert(&other);
-        let mut states: Vec<Self::State> = Vec::new();
+        let mut states = BTreeSet::new();
         for read in &read {
             let mut untouched: BTreeSet<&Value> = read.iter().collect();
             untouched.retain(|value| !elements.contains(value));
@@ -332,12 +332,10 @@ impl Model for Set {
                 let chosen = chosen.filter(|(place, _)| choice >> place & 1 == 1);
                 let mut held = untouched.clone();
                 held.extend(chosen.map(|(_, value)| *value));
-                states.push(self.holding(set, &held));
+                states.insert(held);
             }
         }
-        states.sort_unstable();
-        states.dedup();
-        Some(states)
+        Some(states.iter().map(|held| self.holding(set, held)).collect())
     }
 
     /// Views a single element as a boolean register.
@@ -370,13 +368,11 @@ impl Model for Set {
     ) -> Option<Monitored> {
         let starts_in = |element: &Element| self.is_in(initial, element);
         // The monitor knows the full contents of a set only for the model's initial state.
-        initial
-            .is_empty()
-            .then(|| set::decide(&self.initial, starts_in, history))?
+        (initial.len() == 0).then(|| set::decide(&self.initial, starts_in, history))?
     }
 
     fn state_bytes(&self, state: &Self::State) -> usize {
-        size_of::<Self::State>() + size_of::<Vec<Element>>() + state.len() * size_of::<Element>()
+        state.own_bytes()
     }
 
     fn describe(&self, op: &SetOp) -> String {
@@ -396,11 +392,11 @@ impl Model for Set {
     }
 
     fn describe_state(&self, state: &Self::State) -> String {
-        let change = |element: &Element| match self.starts_in(element) {
+        let change = |(element, ()): &(Element, ())| match self.starts_in(element) {
             true => format!("{} is not in", show(&element.value)),
             false => format!("{} is in", show(&element.value)),
         };
-        let named: Vec<String> = state.iter().take(SHOWN_MAX).map(change).collect();
+        let named = Vec::from_iter(state.shown().into_iter().take(SHOWN_MAX).map(change));
         let named = named.join(", ");
         match state.len() {
             0 if self.initial.is_empty() => "nothing is in".to_owned(),

@@ -18,6 +18,8 @@ const STARTS_MAX: usize = 4096;
 
 /// How many moments to search backward for a call that determines the state.
 const PINNED_MOMENTS_MAX: usize = 512;
+/// Such a call is first tried among this many classes.
+const PIN_SAMPLE_CLASSES: usize = 32;
 
 /// One operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -226,7 +228,8 @@ impl<'m, M: Model> Problem<'m, M> {
             .filter_map(move |&Moment { call, .. }| {
                 let op = &self.classes[self.calls[call as usize].class as usize];
                 // Most calls fail the first test, which takes no pass over the history.
-                self.model.leaves(op, &[op])?;
+                let some = &among[..among.len().min(PIN_SAMPLE_CLASSES)];
+                self.model.leaves(op, &[some, &[op]].concat())?;
                 let left = self.model.leaves(op, &among)?;
                 let fits = |start: &M::State| self.model.step(start, op).as_ref() == Some(&left);
                 let mut starts = [left.clone(), self.initial.clone()].into_iter();

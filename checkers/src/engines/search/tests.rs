@@ -11,7 +11,7 @@ use crate::engines::replay::{Replayed, replay};
 use crate::limits::{Budget, Cancel, Exhausted, Limits};
 use crate::model::{Interval, Model, NilReads};
 use crate::models::{
-    Element, Kv, KvOp, MultiRegister, Register, RegisterOp, Set, SetOp, Transaction,
+    FifoQueue, FifoQueueOp, Kv, KvOp, MultiRegister, Register, RegisterOp, Transaction,
 };
 use crate::testing::{chance, problem, random_intervals, register_ops, shapes};
 use histories::{Operation, Outcome, Point, Value};
@@ -473,19 +473,16 @@ fn relaxing_a_history_preserves_linearizability() {
     });
 }
 
-/// Goal: a budget of nodes also bounds the work on large states. Method: a set that grows to 2,000
-/// elements takes one visit for each, but its states take hundreds of megabytes.
+/// Goal: a budget of nodes also bounds the work on large states. Method: a queue that grows to 2,000
+/// elements takes one visit for each, but its states take over a hundred megabytes.
 #[test]
 fn large_states_use_up_nodes() {
     let add = |at: u64| Interval {
-        op: SetOp::Add(Element {
-            set: Value::Nil,
-            value: Value::Int(at as i64),
-        }),
+        op: FifoQueueOp::Enqueue(Value::Int(at as i64)),
         begins: 2 * at,
         ends: Some(2 * at + 1),
     };
-    let model = Set::new(None, NilReads::Observe).unwrap();
+    let model = FifoQueue::new(None).unwrap();
     let problem = problem(&model, &(0..2_000).map(add).collect::<Vec<_>>(), true);
     let (decision, _) = decide(&problem, &Budget::of_memory(100 << 20).with_nodes(3_000));
     let Decision::Undecided { limit, .. } = decision else {

@@ -252,10 +252,10 @@ fn states_after_suffices_for_set_reads() {
             }
         }
     };
-    fn has_other(state: &Arc<Vec<Element>>) -> bool {
+    fn has_other(state: &<Set as Model>::State) -> bool {
         state
             .iter()
-            .any(|element| element.value.as_text().is_some())
+            .any(|(element, ())| element.value.as_text().is_some())
     }
     states_suffice(
         || Set::new(Some(&Value::List(vec![Value::Int(1)])), NilReads::default()).unwrap(),

@@ -1,6 +1,7 @@
 //! Work that a verdict does not need stays within the limits, and cannot lose the verdict.
 
 use super::*;
+use crate::certificates::certify;
 use crate::explain::CUT_SHORT;
 use crate::judge::parts::MANY_PARTS;
 use crate::limits::Account;
@@ -145,5 +146,43 @@ fn a_tiny_part_among_many_gets_its_own_verdict() {
     ] {
         let judgement = judge(&ModelOptions::new(ModelKind::Kv), &(good.clone() + last));
         assert_eq!(judgement.check.verdict, expected, "{last}");
+    }
+}
+
+/// Goal: a search and a replay need no copy of a large state for each step. Method: check and certify
+/// sequential histories with far less memory than the copies would take.
+#[test]
+fn large_states_share_their_memory() {
+    const COUNT: usize = 2_000;
+    let all = |entry: &dyn Fn(usize) -> String| String::from_iter((0..COUNT).map(entry));
+    let txn = |n: usize| {
+        let steps = format!("[[:w {} 1] [:r {n} 1]]", n + 1);
+        format!("txn {steps} -> {steps};")
+    };
+    let transfer = |n: usize| format!("transfer {{from {n}, to {}, amount 1}} -> nil;", n + 1);
+    let (elements, balances) = (all(&|n| format!("{n} ")), all(&|n| format!("{n} 1 ")));
+    let adds = all(&|n| format!("add {n} -> nil;"));
+    for (kind, initial, row) in [
+        (ModelKind::MultiRegister, "{0 1}".to_owned(), all(&txn)),
+        (ModelKind::Bank, format!("{{{balances}}}"), all(&transfer)),
+        (
+            ModelKind::Set,
+            "[]".to_owned(),
+            format!("{adds} read nil -> [{elements}]"),
+        ),
+    ] {
+        let options = ModelOptions {
+            initial: histories::edn::parse_value(&initial).ok(),
+            ..ModelOptions::new(kind)
+        };
+        let limits = Limits {
+            memory_bytes: 8 << 20,
+            ..Limits::default()
+        };
+        let (history, cancel) = (history_of(&row), Cancel::new());
+        let judgement = linearizability(&history.operations(), &options, &limits, &cancel);
+        assert_eq!(judgement.unwrap().check.verdict, Valid, "{kind}");
+        let certified = certify(&history.operations(), &options, &limits, &cancel);
+        assert_eq!(certified.err(), None, "{kind}");
     }
 }

@@ -6,24 +6,17 @@ use std::sync::Arc;
 use histories::Value;
 
 use crate::model::brief;
+use crate::models::table::Table;
 
-/// The nonzero balances, sorted by account.
-pub(super) type Balances = Arc<Vec<(Arc<str>, i64)>>;
+/// The nonzero balances.
+pub(super) type Balances = Table<Arc<str>, i64>;
 
 pub(super) fn balance(balances: &Balances, account: &Arc<str>) -> i64 {
-    let found = balances.binary_search_by(|(other, _)| other.cmp(account));
-    found.map_or(0, |at| balances[at].1)
+    balances.get(account).copied().unwrap_or(0)
 }
 
-pub(super) fn set_balance(balances: &mut Vec<(Arc<str>, i64)>, account: &Arc<str>, balance: i64) {
-    match balances.binary_search_by(|(other, _)| other.cmp(account)) {
-        Ok(at) if balance == 0 => {
-            balances.remove(at);
-        }
-        Ok(at) => balances[at].1 = balance,
-        Err(_) if balance == 0 => {}
-        Err(at) => balances.insert(at, (Arc::clone(account), balance)),
-    }
+pub(super) fn set_balance(balances: &mut Balances, account: &Arc<str>, balance: i64) {
+    balances.set(account, (balance != 0).then_some(balance));
 }
 
 /// The name of an account.
@@ -51,11 +44,12 @@ pub(super) fn balances(value: &Value) -> Result<Balances, String> {
         }
     }
     held.retain(|_, balance| *balance != 0);
-    Ok(Arc::new(held.into_iter().collect()))
+    Ok(held.into_iter().collect())
 }
 
 pub(super) fn show(balances: &Balances) -> String {
     let shown: Vec<String> = balances
+        .shown()
         .iter()
         .map(|(account, balance)| format!("{account} {balance}"))
         .collect();

@@ -49,9 +49,9 @@ impl Accounts {
     /// Returns the state in which the accounts hold `sum`. Only the first account changes.
     fn holding(&self, state: &Balances, sum: i64) -> Balances {
         let first = sum.saturating_sub(self.second_balance(state));
-        let mut state = Arc::clone(state);
+        let mut state = state.fork();
         if first != balance(&state, &self.0) {
-            set_balance(Arc::make_mut(&mut state), &self.0, first);
+            set_balance(&mut state, &self.0, first);
         }
         state
     }

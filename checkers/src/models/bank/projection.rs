@@ -235,7 +235,7 @@ mod tests {
                 0..3 => transfer,
                 // A read that shows a transfer that was never invoked.
                 3 => BankOp::Read(bank().step(&held, &transfer).unwrap_or_default()),
-                _ => BankOp::Read(Arc::clone(&held)),
+                _ => BankOp::Read(held.clone()),
             };
             if chance.chance(4, 5)
                 && let Some(next) = bank().step(&held, &op)
