@@ -8,7 +8,7 @@
 
 use std::collections::hash_map::Entry;
 
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::cycles::Link;
 use super::demands::{Demand, Guarantee, Level, Order};
@@ -201,8 +201,9 @@ impl<'s, 'a> Sessions<'s, 'a> {
                 writes().for_each(|written| add(written.txn, *written));
             });
             let oldest = self.reads_from.oldest_suspects();
+            let mut account = Account::new(budget);
             for session in self.sessions(false) {
-                let mut past = Past::default();
+                let (mut past, mut seen) = (Past::default(), FxHashSet::default());
                 for txn in session {
                     if txn % BUDGET_CHECK_TXNS == 0 {
                         budget.check()?;
@@ -210,14 +211,21 @@ impl<'s, 'a> Sessions<'s, 'a> {
                     let position = self.reads_from.position(txn);
                     past.horizon = oldest[position as usize];
                     self.each_new_writer(txn, &mut past, |writer| {
+                        // What a session has seen stays visible, so its first read of a writer will do.
+                        if !seen.insert(writer) {
+                            return;
+                        }
                         let missed_later = writes
                             .get(writer)
                             .iter()
                             .filter(|it| position <= it.deadline);
                         rows.extend(missed_later.map(|written| row(written, txn)));
                     });
+                    // The rows are copied once more, into their groups.
+                    account.set(2 * size_of_val(&rows[..]) as u64);
                 }
             }
+            budget.check()?;
         } else {
             rows.extend(writes().map(|written| row(written, written.txn)));
         }

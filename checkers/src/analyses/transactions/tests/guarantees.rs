@@ -205,3 +205,20 @@ fn reads_of_one_register_take_linear_memory() {
         assert_eq!(check.verdict, Verdict::Valid, "{wanted}: {check:?}");
     }
 }
+
+/// Goal: reading many keys of one writer costs no more than reading one. Method: leave too little
+/// memory for a row for each pair of steps.
+#[test]
+fn wide_transactions_need_linear_memory() {
+    let steps = |step: fn(u32) -> String| Vec::from_iter((0..2_000).map(step)).join(", ");
+    let appends = steps(|key| format!("a{key}=1"));
+    let reads = steps(|key| format!("r{key}=[{}]", ["", "1"][key as usize % 2]));
+    let row = format!("0-1@1 ok {appends}; 2-3@2 ok {reads}");
+    let limits = Limits {
+        memory_bytes: 1 << 20,
+        ..Limits::default()
+    };
+    let history = History::from_operations(&operations(&row));
+    let check = judge_within(&limits, &history, Objects::Lists, &[MonotonicReads]);
+    assert_eq!(check.verdict, Verdict::Valid, "{check:?}");
+}
