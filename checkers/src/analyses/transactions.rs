@@ -151,7 +151,7 @@ fn check_against(
         Objects::Registers => Box::new(Registers::new(&txns, &initial, &mut report)),
     };
     let graph = Graph::new(&txns, versions.hubs(), |add| versions.each_edge(add));
-    let is_brief = is_long && context.is_foreign && !models.iter().any(|it| it.is_always_ranked());
+    let is_brief = is_long && context.is_foreign;
     let mut decisions =
         Decisions::new(&txns, &graph, &*versions, objects, &budget, report.wanted());
     decisions.decide_all(is_brief, &mut report);

@@ -89,13 +89,13 @@ impl<'d, 'a> Decisions<'d, 'a> {
         let is_wanted = |demand: &Demand| self.wanted.iter().any(|it| it.implies(*demand));
         let (wanted, others): (Vec<Demand>, Vec<Demand>) = demands.into_iter().partition(is_wanted);
         self.decide(&wanted);
+        self.decide(&Vec::from_iter(report.namesakes().map(Consistency::demand)));
         let is_settled = |demand: &Demand| {
             demand.level <= Level::Committed && self.ruling(*demand) == Ruling::Holds
         };
         if is_brief && self.wanted.iter().all(is_settled) {
             self.has_skipped = true;
         } else {
-            self.decide(&Vec::from_iter(report.namesakes().map(Consistency::demand)));
             self.decide(&others);
         }
         sort_few(&mut self.broken, |Broken { demand, .. }| {

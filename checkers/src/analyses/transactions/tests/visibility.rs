@@ -116,7 +116,8 @@ fn a_long_imported_history_is_ranked_only_on_request() {
     for (model, all, ending) in [
         (MonotonicAtomicView, false, "only with --all"),
         (MonotonicAtomicView, true, "nothing contradicts any model"),
-        (ReadCommitted, false, "nothing contradicts any model"),
+        (ReadCommitted, false, "only with --all"),
+        (Serializable, false, "nothing contradicts any model"),
     ] {
         let (limits, cancel) = (
             Limits {
