@@ -6,6 +6,7 @@ use histories::Operations;
 
 use super::format::PartOrder;
 use crate::engines::normalise::{self, Part};
+use crate::engines::registers::overwrite;
 use crate::engines::repair::repair_order;
 use crate::engines::replay::{Replayed, replay};
 use crate::engines::witness::{self, Log};
@@ -14,6 +15,10 @@ use crate::explain::name_of;
 use crate::judge::JudgeError;
 use crate::limits::{Budget, Cancel, Exhausted, Limits};
 use crate::model::{Model, ModelError, Monitored};
+
+/// The first turn of each search for the order of a hard register, and the factor by which turns grow.
+const TURN_NODES_PER_MOMENT: u64 = 8;
+const TURN_GROWTH: u64 = 4;
 
 /// Why there is no certificate.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -130,15 +135,17 @@ pub(super) fn order_by_engines<M: Model>(
     budget.check()?;
     let initial = model.initial(part.key.as_ref());
     let history = part.intervals();
+    let sources = |order: Vec<u32>| Some(order.iter().map(|&it| source(it as usize)).collect());
+    let mut exact = None;
     let order = model.register_view(&initial, &history).and_then(|view| {
         let registers = part.registers(&view);
         match view.allows_more {
             true => repair_order(model, &initial, &history, &registers, budget),
-            false => registers::order(&registers, budget),
+            false => registers::order(exact.insert(registers), budget),
         }
     });
     if let Some(order) = order {
-        return Ok(Some(order.iter().map(|&it| source(it as usize)).collect()));
+        return Ok(sources(order));
     }
     // Use the order from the model's monitor if replaying it succeeds.
     let is_late = || budget.check().is_err();
@@ -149,6 +156,63 @@ pub(super) fn order_by_engines<M: Model>(
     }
     let problem = part.problem(model, true);
     let source = |call: u32| problem.calls[call as usize].source;
-    let order = search::order(&problem, budget)?;
-    Ok(order.map(|order| order.into_iter().map(source).collect()))
+    // As in the check, either search may be the only one that is fast on a hard register.
+    let mut nodes = TURN_NODES_PER_MOMENT * (1 + part.moments.len() as u64);
+    loop {
+        let turn = budget.with_nodes(exact.as_ref().map_or(u64::MAX, |_| nodes).min(budget.nodes));
+        let limit = match search::order(&problem, &turn) {
+            Ok(order) => return Ok(order.map(|order| order.into_iter().map(source).collect())),
+            Err(limit) => limit,
+        };
+        if let Some(order) = exact.as_ref().and_then(|it| overwrite::order(it, &turn)) {
+            return Ok(sources(order));
+        }
+        // A search that has run out of memory leaves all of it to the other.
+        budget.check()?;
+        if turn.nodes == budget.nodes {
+            return Err(limit);
+        }
+        nodes = nodes.saturating_mul(TURN_GROWTH);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use histories::Value;
+
+    use super::*;
+    use crate::model::{Interval, NilReads};
+    use crate::models::{Register, RegisterOp};
+    use crate::testing::chance;
+
+    /// Goal: a register with few values and many open calls, which is hard for the register engines,
+    /// gets its order from the general search. Method: allow few nodes and little memory.
+    #[test]
+    fn a_hard_register_is_ordered_with_little_work() {
+        let (mut chance, mut held) = (chance(2), Value::Nil);
+        let mut intervals = Vec::from_iter((10..3_000).map(|turn: u64| {
+            let (new, is_open) = (Value::Int(chance.below(5) as i64), chance.chance(1, 10));
+            let op = match chance.below(10) {
+                0..5 => RegisterOp::Read(held.clone()),
+                5..7 => RegisterOp::Cas(held.clone(), new.clone()),
+                _ => RegisterOp::Write(new.clone()),
+            };
+            if !matches!(op, RegisterOp::Read(_)) && (!is_open || chance.chance(1, 2)) {
+                held = new;
+            }
+            let begins = 20 * (turn - chance.below(5)) + turn % 10;
+            let ends = 20 * (turn + chance.below(5)) + turn % 10 + 10;
+            let ends = (!is_open).then_some(ends);
+            Interval { op, begins, ends }
+        }));
+        intervals.sort_by_key(|interval| interval.begins);
+        let model = Register::with_cas(Value::Nil, NilReads::Observe);
+        let budget = Budget::of_memory(16 << 20).with_nodes(100_000);
+        let order = order_by_engines(&model, &Part::of_intervals(None, &intervals), &budget);
+        let order = Vec::from_iter(order.unwrap().unwrap().into_iter().map(|it| it as usize));
+        assert_eq!(
+            replay(&model, &Value::Nil, &intervals, &order),
+            Replayed::Explains
+        );
+    }
 }

@@ -26,11 +26,6 @@ const EXACT_MOMENTS_MAX: usize = 4_096;
 /// The budget for locating a violation.
 const PREFIX_NODES_PER_MOMENT: u64 = 32;
 
-/// The budget for building a linearization with the configuration set engine. It must leave time
-/// for the general search.
-const ORDER_NODES_PER_MOMENT: u64 = 1_000;
-const ORDER_NODES_MIN: u64 = 1_000_000;
-
 /// The combined result of the register engines.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Opinion {
@@ -52,10 +47,7 @@ pub(crate) fn decide(history: &RegisterHistory, budget: &Budget) -> (Opinion, u6
             false => (Opinion::Disagreement, 0),
         };
     }
-    let first = match has_open_cas(history) {
-        true => share(history, 0, SET_NODES_HARD, budget),
-        false => share(history, SET_NODES_PER_MOMENT, SET_NODES_MIN, budget),
-    };
+    let first = first_share(history, budget);
     let out_of_thin_air = || unwritten(history).map(|call| Zones::Violated { calls: vec![call] });
     let zones = zones::decide(history).or_else(out_of_thin_air);
     let budget = match zones {
@@ -92,10 +84,17 @@ fn is_linearization(history: &RegisterHistory, order: &[u32]) -> bool {
     calls.all(|(call, is_placed)| is_placed || call.returns == OPEN)
 }
 
-/// Returns a linearization as call numbers, if one is found within the budget.
+/// Returns a linearization as call numbers, if the history has one and is not hard.
 pub(crate) fn order(history: &RegisterHistory, budget: &Budget) -> Option<Vec<u32>> {
-    let budget = share(history, ORDER_NODES_PER_MOMENT, ORDER_NODES_MIN, budget);
-    zones::order(history).or_else(|| overwrite::order(history, &budget))
+    zones::order(history).or_else(|| overwrite::order(history, &first_share(history, budget)))
+}
+
+/// Returns what the configuration set engine gets before it must take turns with the general search.
+fn first_share(history: &RegisterHistory, budget: &Budget) -> Budget {
+    match has_open_cas(history) {
+        true => share(history, 0, SET_NODES_HARD, budget),
+        false => share(history, SET_NODES_PER_MOMENT, SET_NODES_MIN, budget),
+    }
 }
 
 /// Returns a share of the budget that grows with the history.
@@ -125,6 +124,7 @@ pub(crate) fn decide_and_locate(history: &RegisterHistory, budget: &Budget) -> D
         },
         (Some(Zones::Violated { .. }), false) => Decision::NotLinearizable { event: last },
         (None, true) => exactly(budget),
+        (None, false) if unwritten(history).is_some() => Decision::NotLinearizable { event: last },
         (None, false) => match overwrite::decide(history, LookAhead::On, budget).0 {
             Decision::NotLinearizable { .. } => Decision::NotLinearizable { event: last },
             other => other,
