@@ -40,7 +40,7 @@ use histories::{Encoding, History};
 use crate::interrupt::Interrupt;
 use crate::judge::judgement::Judged;
 use crate::judge::outcome::Outcome;
-use crate::judge::violations::Violations;
+use crate::judge::violations::{self, Violations};
 use crate::judge::{self, live};
 use crate::notice::{Failure, Notice, UnavailableFault};
 use crate::plan::format::Plan;
@@ -196,7 +196,12 @@ fn set_judged(outcome: &mut Outcome, (history, judged): (History, Judged)) {
     let model = criteria::Criteria::of_plan(&outcome.plan)
         .ok()
         .and_then(|criteria| criteria.model);
-    outcome.violations = Violations::find(&history, &judged.report, model.as_ref());
+    outcome.violations = Violations::find(
+        &history,
+        &judged.report,
+        model.as_ref(),
+        violations::TIME_MS,
+    );
     outcome.judged = Some((history, judged));
 }
 

@@ -40,7 +40,7 @@ use crate::engines::{oracle, registers};
 use crate::limits::Budget;
 use crate::model::{Model, brief};
 use crate::results::{Check, CoreOperation, Counterexample};
-pub(crate) use place::shortest_bad_prefix;
+pub(crate) use place::first_bad_return;
 use shrink::{Shrunk, Smallest};
 
 /// The check's name.
@@ -223,7 +223,7 @@ fn core_of<'m, M: Model>(
     smallest.keep(propose::pinned(&whole, event, hint, budget));
     let mut near = event;
     if event.is_none()
-        && let Some(bad) = place::first_bad_return(&whole, hint, &smallest.budget)
+        && let Some(bad) = first_bad_return(&whole, hint, &smallest.budget)
     {
         (near, event) = (Some(bad.position), bad.is_first.then_some(bad.position));
         if smallest.best.is_none() {

@@ -20,7 +20,7 @@ use crate::import::input::Source;
 use crate::import::options::CheckOptions;
 use crate::import::{Checked, Numbers};
 use crate::judge::certificates::{self, WriteError};
-use crate::judge::violations::Violations;
+use crate::judge::violations::{self, Violations};
 use crate::options::OutputArgs;
 use crate::plan::criteria::Criteria;
 use crate::plan::format::Plan;
@@ -130,6 +130,7 @@ fn page(args: &CheckArgs, file: &Path, checked: &Checked) -> String {
         .map(|word| word.to_string_lossy().into_owned())
         .collect();
     let plan = Plan::read(&args.file.join("plan.toml")).ok();
+    let time_ms = violations::time_after_check(judged.elapsed_ms, args.options.all);
     let page = html::Page {
         title: &args
             .file
@@ -138,7 +139,7 @@ fn page(args: &CheckArgs, file: &Path, checked: &Checked) -> String {
             .to_string_lossy(),
         history,
         report: &judged.report,
-        violations: &Violations::find(history, &judged.report, criteria.model.as_ref()),
+        violations: &Violations::find(history, &judged.report, criteria.model.as_ref(), time_ms),
         command: &format!(
             "whitewater {}",
             shlex::try_join(typed.iter().map(String::as_str)).unwrap_or_default()

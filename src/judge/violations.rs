@@ -14,9 +14,11 @@ use crate::judge::accepted;
 use crate::judge::diagnosis::witnesses;
 use crate::units::{amount, ms};
 
-/// How long the search for further keys may take, in all and for one key. The longest order of
-/// the first key gets as long as all of them.
-const TIME_MS: u64 = 3_000;
+/// How long the search for further keys may take after a run, in all and for one key. The longest
+/// order of the first key gets as long as all of them.
+pub(crate) const TIME_MS: u64 = 3_000;
+/// After a quick check, they get this long.
+const TIME_MS_MIN: u64 = 400;
 const KEY_TIME_MS: u64 = 100;
 /// How many keys a line of text names.
 const NAMED_MAX: usize = 8;
@@ -43,9 +45,20 @@ pub(crate) struct Violation {
     pub order: Option<LongestOrder>,
 }
 
+/// Returns the time for a report on a check, which it must not outweigh unless `all` is asked for.
+pub(crate) fn time_after_check(checked_in_ms: u64, all: bool) -> u64 {
+    (checked_in_ms / 2).max(if all { TIME_MS } else { TIME_MS_MIN })
+}
+
 impl Violations {
     /// Takes the report's violations. With a model whose keys are independent, also judges the others.
-    pub(crate) fn find(history: &History, report: &Report, model: Option<&ModelOptions>) -> Self {
+    /// That may take `time_ms`, and so may the longest order of the first.
+    pub(crate) fn find(
+        history: &History,
+        report: &Report,
+        model: Option<&ModelOptions>,
+        time_ms: u64,
+    ) -> Self {
         let mut all = Violations::default();
         // The plain model would count the accepted problems too.
         let model = model.filter(|_| {
@@ -56,11 +69,11 @@ impl Violations {
         });
         let first = report.counterexample.as_ref();
         all.found
-            .extend(first.map(|it| Violation::of(it, history, model, TIME_MS)));
+            .extend(first.map(|it| Violation::of(it, history, model, time_ms)));
         if let Some(model) =
             model.filter(|it| !all.found.is_empty() && it.is_by_key(&history.operations()))
         {
-            all.search(history, model);
+            all.search(history, model, time_ms);
         }
         let anomalies = report
             .checks
@@ -86,7 +99,7 @@ impl Violations {
         all
     }
 
-    fn search(&mut self, history: &History, model: &ModelOptions) {
+    fn search(&mut self, history: &History, model: &ModelOptions, time_ms: u64) {
         let (start, operations) = (Instant::now(), history.operations());
         let mut keys: HashMap<_, Vec<usize>> = HashMap::new();
         for number in 0..operations.len() {
@@ -109,7 +122,7 @@ impl Violations {
                 let found = found.map(|it| Violation::of(it, &own, Some(model), KEY_TIME_MS));
                 Some((judged.check.verdict, found))
             };
-            match (ms(start.elapsed()) < TIME_MS).then(judge).flatten() {
+            match (ms(start.elapsed()) < time_ms).then(judge).flatten() {
                 Some((Verdict::Valid, _)) => {}
                 Some((_, Some(found))) => self.found.push(found),
                 _ => self.undecided += 1,
@@ -153,12 +166,13 @@ impl Violation {
         model: Option<&ModelOptions>,
         time_ms: u64,
     ) -> Self {
-        let order = model
-            .zip(found.core.get(found.culprit))
-            .and_then(|(model, culprit)| {
-                let index = culprit.operation.invoked.index;
-                longest_order(&history.operations(), model, index, &limits(time_ms))
-            });
+        // The last of them to end is the likeliest to be where the order stops.
+        let bounded = found.core.iter().filter(|it| it.is_bounded());
+        let last = bounded.max_by_key(|it| it.operation.ended);
+        let order = model.zip(last).and_then(|(model, last)| {
+            let index = last.operation.invoked.index;
+            longest_order(&history.operations(), model, index, &limits(time_ms))
+        });
         Violation {
             // A model may split a key further, as a set into its elements.
             key: found.core.first().and_then(|it| it.operation.key.clone()),

@@ -12,7 +12,7 @@ use super::{html, text};
 use crate::judge::judgement::{Judged, judge, lacking_kinds};
 use crate::judge::outcome::Outcome;
 use crate::judge::story::Story;
-use crate::judge::violations::Violations;
+use crate::judge::violations::{TIME_MS, Violations};
 use crate::notice::UnavailableFault;
 use crate::plan::criteria::Criteria;
 use crate::plan::format::Plan;
@@ -49,7 +49,7 @@ fn assert_changed_run(name: &str, history: History, change: fn(&mut Outcome)) {
     let mut outcome = Outcome {
         folder: RunFolder::open(&path).unwrap(),
         plan,
-        violations: Violations::find(&history, &judged.report, criteria.model.as_ref()),
+        violations: Violations::find(&history, &judged.report, criteria.model.as_ref(), TIME_MS),
         judged: Some((history, judged)),
         failure: None,
         unavailable: Vec::new(),
@@ -379,7 +379,7 @@ fn a_foreign_history() {
         title: "history.edn",
         history: &history,
         report: &judged.report,
-        violations: &Violations::find(&history, &judged.report, None),
+        violations: &Violations::find(&history, &judged.report, None, TIME_MS),
         command: "whitewater check history.edn",
         checked_in_ms: None,
         plan: None,

@@ -4,7 +4,8 @@ use histories::{Operation, Operations};
 
 use super::orders::order_by_engines;
 use crate::engines::normalise::{self, Part};
-use crate::explain::shortest_bad_prefix;
+use crate::engines::search::{self, Decision};
+use crate::explain::first_bad_return;
 use crate::limits::{Budget, Cancel, Limits};
 use crate::model::Model;
 use crate::models::ModelOptions;
@@ -44,6 +45,7 @@ pub struct Allowed {
 }
 
 /// Finds the longest order of the part that has the operation with the invocation index `member`.
+/// This is fastest if no order gets past that operation.
 /// Returns `None` if that part is linearizable, or a limit is reached.
 pub fn longest_order(
     operations: &Operations<'_>,
@@ -66,12 +68,25 @@ pub fn longest_order(
     let part = parts.into_iter().find(has_member)?;
 
     let whole = part.problem(&model, false);
-    let end = shortest_bad_prefix(&whole, &budget)?;
+    // An order of all that comes before a sure violation shows that it is the first.
+    let order_before = |end: usize| {
+        let prefix = whole.weakened(end, |_| true);
+        let intervals = prefix.intervals();
+        let shorter = Part::of_intervals(part.key.clone(), &intervals);
+        let order = order_by_engines(&model, &shorter, &budget).ok()??;
+        Some((end, prefix, intervals, order))
+    };
+    let hint = [whole.call_of(member as u32)?];
+    let likely = first_bad_return(&whole, Some(&hint), &budget);
+    let (end, prefix, intervals, order) = (likely.and_then(|it| order_before(it.position)))
+        .or_else(|| {
+            budget.check().ok()?;
+            match search::decide_in_order(&whole, &budget) {
+                Decision::NotLinearizable { event } => order_before(event),
+                Decision::Linearizable | Decision::Undecided { .. } => None,
+            }
+        })?;
     let stuck = whole.calls[whole.moments.get(end)?.call as usize];
-    let prefix = whole.weakened(end, |_| true);
-    let intervals = prefix.intervals();
-    let order = order_by_engines(&model, &Part::of_intervals(part.key, &intervals), &budget);
-    let order = order.ok()??;
 
     let allows = |state: &_| (model.step(state, &whole.classes[stuck.class as usize])).is_some();
     let recorded = |source: u32| operations.get(source as usize);

@@ -3,7 +3,7 @@
 use super::shrink::least;
 use super::weaken::Only;
 use crate::engines::registers::{self, RegisterHistory};
-use crate::engines::search::{self, Decision, Problem};
+use crate::engines::search::{Decision, Problem};
 use crate::limits::Budget;
 use crate::model::Model;
 
@@ -15,7 +15,7 @@ const SEARCHED_CALLS_MAX: usize = 4_096;
 
 /// The last return of a non-linearizable prefix.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct BadReturn {
+pub(crate) struct BadReturn {
     pub position: usize,
     /// Whether this prefix is known to be the shortest.
     pub is_first: bool,
@@ -23,9 +23,9 @@ pub(super) struct BadReturn {
 
 /// Finds the last return of the shortest non-linearizable prefix, using fast, exact engines.
 ///
-/// If they cannot decide every prefix tried, a shorter prefix may exist. The calls in `hint` all
-/// lie within a non-linearizable prefix.
-pub(super) fn first_bad_return<M: Model>(
+/// If they cannot decide every prefix tried, a shorter prefix may exist. The search begins at the
+/// last return of the calls in `hint`.
+pub(crate) fn first_bad_return<M: Model>(
     problem: &Problem<'_, M>,
     hint: Option<&[u32]>,
     budget: &Budget,
@@ -72,20 +72,6 @@ pub(super) fn first_bad_return<M: Model>(
         position: returns[good] as usize,
         is_first,
     })
-}
-
-/// Returns the last moment of the shortest non-linearizable prefix, by a search if need be.
-pub(crate) fn shortest_bad_prefix<M: Model>(
-    problem: &Problem<'_, M>,
-    budget: &Budget,
-) -> Option<usize> {
-    let found = first_bad_return(problem, None, budget).filter(|it| it.is_first);
-    found
-        .map(|it| it.position)
-        .or_else(|| match search::decide_in_order(problem, budget) {
-            Decision::NotLinearizable { event } => Some(event),
-            Decision::Linearizable | Decision::Undecided { .. } => None,
-        })
 }
 
 /// Returns where the register view fails. If the view looks ahead, that is only an estimate.

@@ -112,7 +112,7 @@ fn render(plan: &Plan, history: &History, report: &Report, title: &str, command:
         title,
         history,
         report,
-        violations: &Violations::find(history, report, None),
+        violations: &Violations::find(history, report, None, 0),
         command,
         checked_in_ms: Some(12),
         plan: Some(plan),
