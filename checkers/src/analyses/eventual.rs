@@ -64,7 +64,7 @@ struct Set<'a> {
     reads: Vec<(&'a Op, &'a [Value])>,
     /// The elements that final reads must contain. Each has a witness: its acknowledged add, or a
     /// read that returned it.
-    known: BTreeMap<&'a Value, &'a Op>,
+    known: FxHashMap<&'a Value, &'a Op>,
 }
 
 impl<'a> Set<'a> {
@@ -119,7 +119,9 @@ impl<'a> Set<'a> {
         }
         tally.add("last reads", last.len());
         let mut is_too_early = false;
-        for (element, &witness) in &self.known {
+        let is_lacking = |element: &Value| last.values().any(|(_, found)| !found.contains(element));
+        let lacking = self.known.iter().filter(|(element, _)| is_lacking(element));
+        for (element, &witness) in BTreeMap::from_iter(lacking) {
             // An add with an unknown outcome may have begun only after a final read.
             let (early, lacking): (Vec<_>, Vec<_>) = (last.iter())
                 .filter(|(_, (_, found))| !found.contains(element))

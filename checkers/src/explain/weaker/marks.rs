@@ -92,6 +92,8 @@ impl Marked {
     fn session(&self, guarantee: Guarantee, budget: &Budget) -> Answer {
         let mut before: FxHashMap<u64, Vec<&Call>> = FxHashMap::default();
         let mut broken = Vec::new();
+        let is_behind =
+            |call: &Call, earlier: &Call| call.marks.is_behind(&earlier.marks, &self.removed);
         for call in &self.calls {
             let known = before.entry(call.process).or_default();
             if call.marks.is_seen() && !known.is_empty() {
@@ -99,20 +101,34 @@ impl Marked {
                     return Answer::out_of_time();
                 }
                 let found = call.marks.set();
-                let missed = known.iter().find(|earlier| match (&earlier.marks, &found) {
-                    // As `is_behind`, without a pass over the elements for each add.
-                    (Marks::Adds(added), Some(found)) => {
-                        !self.removed.contains(added) && !found.contains(added)
-                    }
-                    (earlier, _) => call.marks.is_behind(earlier, &self.removed),
-                });
+                let reached = match call.marks {
+                    Marks::Level(_) => known.partition_point(|it| !is_behind(call, it)),
+                    _ => 0,
+                };
+                let missed =
+                    known[reached..]
+                        .iter()
+                        .find(|earlier| match (&earlier.marks, &found) {
+                            // As `is_behind`, without a pass over the elements for each add.
+                            (Marks::Adds(added), Some(found)) => {
+                                !self.removed.contains(added) && !found.contains(added)
+                            }
+                            _ => is_behind(call, earlier),
+                        });
                 broken.extend(missed.map(|earlier| (call.ends, earlier.number, call.number)));
             }
             match (guarantee, call.marks.is_seen()) {
                 // The last read is enough: either it includes the earlier ones, or the first
                 // violation was already found.
                 (Guarantee::MonotonicReads, true) => *known = vec![call],
-                (Guarantee::ReadYourWrites, false) => known.push(call),
+                // The first update above a level is one that raised it, so the levels stay sorted.
+                (Guarantee::ReadYourWrites, false) => {
+                    match (known.last().map(|it| &it.marks), &call.marks) {
+                        (Some(Marks::Leaves(highest)), Marks::Leaves(level))
+                            if level <= highest => {}
+                        _ => known.push(call),
+                    }
+                }
                 _ => {}
             }
         }
