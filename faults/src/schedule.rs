@@ -185,12 +185,13 @@ impl Schedule {
         let mut problems = Vec::new();
         let mut ids = BTreeSet::new();
         let kinds = BTreeMap::from_iter(self.faults.iter().map(|it| (it.id, it.action.kind())));
-        let ordered = self.faults.iter().flat_map(|planned| &planned.order);
-        let labels: BTreeSet<&str> = (ordered.clone())
+        let shared_labels = self.shared_labels();
+        let ordered = BTreeSet::from_iter(self.faults.iter().flat_map(|planned| &planned.order));
+        let labels: BTreeSet<&str> = (ordered.iter())
             .filter_map(|name| Some(Alias::parse(name)?.label))
             .collect();
         let is_alias = |name: &Name| {
-            let is_logger = alias::is_logger(name) && ordered.clone().any(|it| it == name);
+            let is_logger = alias::is_logger(name) && ordered.contains(name);
             let by_role = Alias::parse(name);
             is_logger
                 || by_role.is_some_and(|it| it.place < nodes.len() && labels.contains(it.label))
@@ -275,7 +276,7 @@ impl Schedule {
             let mut order = planned.order.clone();
             order.retain(|name| !is_alias(name));
             let own = planned.reach.own(groups).map_or(&[][..], |it| &it.nodes);
-            if let Some((field, why)) = self.reach_problem(planned, groups) {
+            if let Some((field, why)) = planned.reach_problem(groups, &shared_labels) {
                 problem(field, why);
             } else if let Some(why) = order_problem(&order, own) {
                 problem("order", why);

@@ -1,5 +1,7 @@
 //! Aims the faults of a schedule at groups, and at single programs of their nodes.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use super::{Alias, Condition, Planned, Schedule, alias};
 use crate::aim::{Aim, Group, Prepared, Reach};
 use crate::kinds::common::Draws;
@@ -61,13 +63,27 @@ impl Planned {
 }
 
 impl Schedule {
+    /// Returns the labels that the faults of several groups have.
+    pub(super) fn shared_labels(&self) -> BTreeSet<&str> {
+        let mut groups = BTreeMap::new();
+        let labels = self.faults.iter().flat_map(|planned| {
+            let labels = planned.order.iter().filter_map(label);
+            labels.map(|label| (label, &planned.reach.group))
+        });
+        let shared =
+            labels.filter(|(label, group)| groups.entry(*label).or_insert(*group) != group);
+        shared.map(|(label, _)| label).collect()
+    }
+}
+
+impl Planned {
     /// Returns the field of a fault that does not fit the groups, and why.
     pub(super) fn reach_problem(
         &self,
-        planned: &Planned,
         groups: &[Group],
+        shared_labels: &BTreeSet<&str>,
     ) -> Option<(&'static str, String)> {
-        let (reach, kind) = (&planned.reach, planned.action.kind());
+        let (reach, kind) = (&self.reach, self.action.kind());
         let names = Vec::from_iter(groups.iter().filter_map(|it| it.name.clone()));
         let Some(own) = reach.own(groups) else {
             let name = reach.group.as_deref().unwrap_or_default();
@@ -77,21 +93,13 @@ impl Schedule {
         let is_foreign = |node: &&Name| {
             !own.nodes.contains(node) && groups.iter().any(|it| it.nodes.contains(node))
         };
-        let leaders = (planned.alternatives())
+        let leaders = (self.alternatives())
             .filter(|condition| matches!(condition, Condition::Leads(_)))
             .filter_map(Condition::node);
-        let others = self
-            .faults
-            .iter()
-            .filter(|it| it.reach.group != reach.group);
-        let mut their_labels = others.flat_map(|it| &it.order).filter_map(label);
-        let is_own = |their: &&str| planned.order.iter().any(|it| label(it) == Some(their));
         Some(
             if let Some(name) = reach.with.iter().find(|it| !names.contains(it)) {
                 ("with", unknown("group", name, &names))
-            } else if !reach.with.is_empty()
-                && matches!(planned.action.fault().aim(), Aim::Nodes(_))
-            {
+            } else if !reach.with.is_empty() && matches!(self.action.fault().aim(), Aim::Nodes(_)) {
                 ("with", format!("a {kind} acts on no links"))
             } else if reach.whole_group && (kind != Kind::Partition || names.len() < 2) {
                 (
@@ -112,7 +120,7 @@ impl Schedule {
                     "group",
                     format!("a {kind} hits only the run's main group (hint: --group {name})"),
                 )
-            } else if let Some(node) = planned.order.iter().chain(leaders).find(is_foreign) {
+            } else if let Some(node) = self.order.iter().chain(leaders).find(is_foreign) {
                 (
                     "group",
                     format!(
@@ -120,7 +128,8 @@ impl Schedule {
                     ),
                 )
             } else {
-                let label = their_labels.find(is_own)?;
+                let mut labels = self.order.iter().filter_map(label);
+                let label = labels.find(|label| shared_labels.contains(label))?;
                 (
                     "order",
                     format!("a fault of another group has the label @{label} too"),
