@@ -25,6 +25,9 @@ const IGNORED_SETTINGS: [&str; 3] = [
     "COMPOSE_DISABLE_ENV_FILE",
     "COMPOSE_ENV_FILES",
 ];
+/// The YAML parser takes time quadratic in the nesting before it refuses more than 128 levels. It does
+/// not say which brackets are quoted, so this leaves room for those.
+const OPEN_BRACKETS_MAX: usize = 1_000;
 const PROJECT_NAME: &str = "COMPOSE_PROJECT_NAME";
 
 /// A Compose project.
@@ -62,6 +65,10 @@ impl Compose {
         let mut documents = Vec::new();
         for file in compose.files(file) {
             let text = basics::read_text(&file).or_usage(failed(&file))?;
+            if open_brackets(&text) > OPEN_BRACKETS_MAX {
+                let why = format!("more than {OPEN_BRACKETS_MAX} brackets are open at once");
+                return Err(Error::usage(why).within(failed(&file)));
+            }
             compose.remark_on_numbers(&text);
             for document in Deserializer::from_str(&text) {
                 let yaml = Yaml::deserialize(document).or_usage(failed(&file))?;
@@ -202,6 +209,16 @@ impl Compose {
             }
         }
     }
+}
+
+/// Returns the most brackets and braces that are open at once.
+fn open_brackets(text: &str) -> usize {
+    let open = text.bytes().scan(0_usize, |open, byte| {
+        *open += usize::from(matches!(byte, b'[' | b'{'));
+        *open = open.saturating_sub(usize::from(matches!(byte, b']' | b'}')));
+        Some(*open)
+    });
+    open.max().unwrap_or(0)
 }
 
 fn failed(file: &Path) -> String {

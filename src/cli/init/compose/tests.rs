@@ -383,3 +383,16 @@ services:
     assert_eq!(option.env.as_deref(), Some("API_TOKEN"));
     assert_eq!(option.file.as_deref(), Some("{here}/db.env"));
 }
+
+#[test]
+fn deep_nesting_is_refused_before_it_is_parsed() {
+    let nested = |depth: usize| {
+        let (open, close) = ("[".repeat(depth), "]".repeat(depth));
+        converted(&format!(
+            "services:\n  db:\n    image: redis\nx-a: {open}{close}\n"
+        ))
+    };
+    nested(20).unwrap();
+    let error = nested(40_000).unwrap_err().to_string();
+    assert!(error.contains("more than 1000 brackets"), "{error}");
+}
