@@ -1,7 +1,8 @@
 //! The stored runs and campaigns as a list, for `runs` and `serve`.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsStr;
 use std::fs::{self, File, TryLockError};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
@@ -46,32 +47,42 @@ pub(crate) struct Entry {
 /// Returns the runs and campaigns in and below a folder, with the runs that each campaign has kept.
 pub(crate) fn below(folder: &Path) -> Vec<Entry> {
     let mut entries = Vec::new();
-    search(folder, &Json::Null, 0, &mut entries);
+    search(folder, None, 0, &mut entries);
     entries
 }
 
-fn search(folder: &Path, parent: &Json, depth: usize, entries: &mut Vec<Entry>) {
-    let (entry, stored) = Entry::read_in(folder, parent).unzip();
+fn search(folder: &Path, listed: Option<SystemTime>, depth: usize, entries: &mut Vec<Entry>) {
+    let (entry, stored) = Entry::read_in(folder, listed).unzip();
     // A store may have a plan of the user's beside its runs.
     let is_run = depth > 0 && entry.as_ref().is_some_and(|it| !it.is_campaign);
     entries.extend(entry.filter(|it| is_run || it.is_campaign));
     let stored = stored.unwrap_or_default();
     if !is_run && depth < DEPTH_MAX {
+        let runs = stored["runs"].as_array().into_iter().flatten().rev();
+        let runs: BTreeMap<&OsStr, &Json> = runs
+            .filter_map(|run| Some((Path::new(run["folder"].as_str()?).file_name()?, run)))
+            .collect();
         let inside = fs::read_dir(folder).into_iter().flatten().flatten();
         for inner in inside.filter(|it| it.file_type().is_ok_and(|it| it.is_dir())) {
-            search(&inner.path(), &stored, depth + 1, entries);
+            let run = runs.get(&*inner.file_name());
+            let listed = run.and_then(|run| began(run).or_else(|| began(&stored)));
+            search(&inner.path(), listed, depth + 1, entries);
         }
     }
+}
+
+fn began(stored: &Json) -> Option<SystemTime> {
+    humantime::parse_rfc3339(stored["began"].as_str()?).ok()
 }
 
 impl Entry {
     /// Reads a folder, however damaged. Returns `None` if it is neither a run nor a campaign.
     pub(crate) fn read(path: &Path) -> Option<Self> {
-        Some(Entry::read_in(path, &Json::Null)?.0)
+        Some(Entry::read_in(path, None)?.0)
     }
 
-    /// Takes the summary of the campaign that holds the folder, and also returns the folder's own.
-    fn read_in(path: &Path, parent: &Json) -> Option<(Self, Json)> {
+    /// Takes the time at which its campaign says that it began, and also returns its summary or verdict.
+    fn read_in(path: &Path, listed: Option<SystemTime>) -> Option<(Self, Json)> {
         // Links are not followed: nodes write into the store, and `serve` must not leave it.
         let modified = |name: &str| {
             path.join(name)
@@ -108,15 +119,7 @@ impl Entry {
             (None, None) => ("none", Some("it never came to a verdict".to_owned())),
         };
         // A merge renames its copies, and a download gives all files a new time.
-        let mut runs = parent["runs"].as_array().into_iter().flatten();
-        let listed = runs.find(|run| {
-            run["folder"]
-                .as_str()
-                .is_some_and(|it| Path::new(it).file_name() == path.file_name())
-        });
-        let time = |of: &Json| humantime::parse_rfc3339(of["began"].as_str()?).ok();
-        let began = (time(&stored).or_else(|| super::began(path)))
-            .or_else(|| time(listed?).or_else(|| time(parent)))
+        let began = (began(&stored).or_else(|| super::began(path)).or(listed))
             .unwrap_or(written.max(SystemTime::UNIX_EPOCH));
         let ([faults, system, workload, bug, seed, cause], reason) = match is_campaign {
             true => (
@@ -301,6 +304,24 @@ fn words(value: &Json) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_renamed_run_has_the_time_that_its_campaign_lists() {
+        let folder = tempfile::tempdir().unwrap();
+        let summary = r#"{"began": "2020-01-01T00:00:00Z", "runs": [
+            {"folder": "elsewhere/F1", "began": "2020-01-02T00:00:00Z"}, {"folder": "F2"}]}"#;
+        fs::write(folder.path().join("campaign.json"), summary).unwrap();
+        for (name, time) in [
+            ("F1", "2020-01-02T00:00:00Z"),
+            ("F2", "2020-01-01T00:00:00Z"),
+        ] {
+            let run = folder.path().join(name);
+            fs::create_dir(&run).unwrap();
+            fs::write(run.join("verdict.json"), "{}").unwrap();
+            let entry = below(folder.path()).into_iter().find(|it| it.path == run);
+            assert_eq!(entry.unwrap().field("time"), time);
+        }
+    }
 
     #[test]
     fn an_unfinished_campaign_is_not_listed_as_valid() {
