@@ -255,6 +255,14 @@ pub(crate) enum Likeness {
     SameSite,
 }
 
+/// What two fingerprints may have in common.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Clue {
+    Root(Invariant),
+    Site(SymptomKind, Option<String>),
+    None,
+}
+
 impl Fingerprint {
     /// Compares a run's fingerprint with this failure. Every decision on "the same failure" rests on this.
     ///
@@ -278,6 +286,21 @@ impl Fingerprint {
             }
             _ => Likeness::Different,
         }
+    }
+
+    /// Returns keys under which to look it up. Two fingerprints that have any likeness share one.
+    pub(crate) fn clues(&self) -> impl Iterator<Item = Clue> + use<> {
+        let kind = self.symptom.kind;
+        // A vague symptom may be any anomaly.
+        let own = match kind.is_known_by_site() && !SymptomKind::Inconsistent.may_be(kind) {
+            true => Clue::Site(kind, self.symptom.site.clone()),
+            false => Clue::None,
+        };
+        self.root()
+            .cloned()
+            .map(Clue::Root)
+            .into_iter()
+            .chain([own])
     }
 
     /// Returns whether a run with the `other` fingerprint may have shown this failure again.
@@ -370,6 +393,26 @@ pub(crate) mod tests {
             .split(' ')
             .map(|word| word.split_once('=').unwrap_or(("kind", word)));
         serde_json::from_value(fields.collect()).unwrap()
+    }
+
+    #[test]
+    fn fingerprints_with_any_likeness_share_a_clue() {
+        let kinds = <SymptomKind as strum::VariantNames>::VARIANTS.iter();
+        let all = Vec::from_iter(kinds.flat_map(|kind| {
+            let sites = ["", " site=a", " site=b", " at=follower"].into_iter();
+            sites.flat_map(move |site| {
+                ["", " invariant=x", " invariant=one-state-per-position"]
+                    .map(|invariant| fingerprint(&format!("{kind}{site}{invariant}")))
+            })
+        }));
+        for one in &all {
+            for other in all.iter().filter(|other| one.covers(other)) {
+                let is_shared = |clue| other.clues().any(|theirs| theirs == clue);
+                assert!(one.clues().any(is_shared), "{one:?} {other:?}");
+            }
+        }
+        let [one, other] = ["crash site=a", "crash site=b"].map(fingerprint);
+        assert!(one.clues().all(|clue| other.clues().all(|it| it != clue)));
     }
 
     #[test]

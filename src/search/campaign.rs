@@ -3,6 +3,7 @@
 
 mod budget;
 mod cell;
+mod census;
 mod cluster_states;
 mod crash_points;
 mod doubt;

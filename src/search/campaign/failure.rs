@@ -1,12 +1,13 @@
 //! `failures` in `campaign.json`: the invalid runs by signature. They are derived from the runs and the problems.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
 use super::Summary;
+use super::census::Census;
 use super::problem::{Problem, day, shared_faults};
 use crate::search::rate::Rate;
 use crate::search::run_summary::RunSummary;
@@ -41,25 +42,55 @@ pub(crate) struct Failure {
     pub untried: BTreeSet<String>,
 }
 
+/// What has a signature.
+struct Bearers<'s> {
+    /// The first problem with it.
+    problem: &'s Problem,
+    inherited: Vec<&'s Problem>,
+    runs: Vec<&'s RunSummary>,
+}
+
 impl Failure {
     /// Lists them: new ones first, then the most frequent.
     pub(super) fn all(summary: &Summary) -> Vec<Failure> {
-        let signatures = summary.groups.iter().flat_map(|it| &it.signatures);
-        let failures = BTreeSet::from_iter(signatures).into_iter();
-        let mut all = Vec::from_iter(failures.map(|it| Failure::of(it, summary)));
+        let census = &Census::of(summary);
+        let mut bearers = BTreeMap::new();
+        for problem in &summary.groups {
+            for signature in &problem.signatures {
+                let (inherited, runs) = (Vec::new(), Vec::new());
+                bearers.entry(signature).or_insert(Bearers {
+                    problem,
+                    inherited,
+                    runs,
+                });
+            }
+        }
+        for problem in summary.inherited.iter().map(|it| &it.problem) {
+            for signature in &problem.signatures {
+                bearers
+                    .entry(signature)
+                    .and_modify(|it| it.inherited.push(problem));
+            }
+        }
+        for run in &summary.runs {
+            if let Some(signature) = &run.signature {
+                bearers.entry(signature).and_modify(|it| it.runs.push(run));
+            }
+        }
+        let failure = |(signature, bearers)| Failure::of(signature, bearers, summary, census);
+        let mut all = Vec::from_iter(bearers.into_iter().map(failure));
         all.sort_by_key(|it| (it.known, Reverse(it.rate.failed)));
         all
     }
 
-    fn of(signature: &Signature, summary: &Summary) -> Self {
-        let runs = summary.runs.iter();
-        let own = Vec::from_iter(runs.clone().filter(|run| run.has(signature)));
-        let has_it = |problem: &&Problem| problem.signatures.contains(signature);
-        let problem = summary.groups.iter().find(has_it);
-        let inherited = summary.inherited.iter().map(|it| &it.problem);
-        let earlier = inherited
-            .filter(has_it)
-            .flat_map(|it| [&it.since, &it.last_seen]);
+    fn of(
+        signature: &Signature,
+        bearers: Bearers<'_>,
+        summary: &Summary,
+        census: &Census<'_>,
+    ) -> Self {
+        let (problem, own) = (bearers.problem, bearers.runs);
+        let earlier = (bearers.inherited.iter()).flat_map(|it| [&it.since, &it.last_seen]);
         let began = own
             .iter()
             .map(|run| run.began.as_ref().unwrap_or(&summary.began));
@@ -73,26 +104,33 @@ impl Failure {
             last_seen: days.max().unwrap_or_default().to_owned(),
             rate: Rate {
                 failed: own.len() as u64,
-                runs: runs.filter(|run| cells.contains(&run.cell)).count() as u64,
+                runs: census.runs_of(&cells),
             },
             cells,
             replays: example.map_or_default(|run| run.replays),
             folder: example.and_then(|run| run.folder.clone()),
             text: example.and_then(|run| run.text.clone().or(run.reason.clone())),
-            faults: shared_faults(&own)
-                .or(problem.map(|it| it.faults.clone()))
-                .unwrap_or_default(),
-            untried: problem
-                .filter(|_| own.is_empty())
-                .map_or_default(|it| it.untried_faults(summary)),
+            faults: shared_faults(&own).unwrap_or_else(|| problem.faults.clone()),
+            untried: match own.is_empty() {
+                true => census.untried_faults(problem),
+                false => BTreeSet::new(),
+            },
         }
     }
 
-    /// Gives its example back what is stored only here.
-    pub(super) fn restore(self, runs: &mut [RunSummary]) {
-        let own = runs.iter_mut().filter(|run| run.has(&self.signature));
-        if let Some(example) = own.min_by_key(|run| run.folder != self.folder) {
-            (example.text, example.replays) = (self.text, self.replays);
+    /// Gives their examples back what is stored only here.
+    pub(super) fn restore(failures: Vec<Failure>, runs: &mut [RunSummary]) {
+        let mut bearers = BTreeMap::<Signature, Vec<&mut RunSummary>>::new();
+        for run in runs {
+            if let Some(signature) = run.signature.clone() {
+                bearers.entry(signature).or_default().push(run);
+            }
+        }
+        for failure in failures {
+            let own = bearers.get_mut(&failure.signature).into_iter().flatten();
+            if let Some(example) = own.min_by_key(|run| run.folder != failure.folder) {
+                (example.text, example.replays) = (failure.text, failure.replays);
+            }
         }
     }
 }

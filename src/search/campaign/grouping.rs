@@ -7,18 +7,20 @@
 mod tests;
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
+use super::census::Census;
 use super::problem::{Inherited, Problem, Status, shared_faults};
 use super::{Doubt, Omission, Summary};
 use crate::search::explain::{Explanation, Need};
 use crate::search::rate::Rate;
 use crate::search::retest::Retest;
 use crate::search::run_summary::RunSummary;
-use crate::symptom::{Fingerprint, Likeness, SymptomKind};
+use crate::symptom::{Clue, Fingerprint, Likeness, SymptomKind};
 
 /// Returns the problems, the most urgent first.
 pub(super) fn problems(summary: &Summary) -> Vec<Problem> {
+    let census = &Census::of(summary);
     let mut problems = Vec::from_iter(summary.inherited.iter().map(retested));
     let invalid = summary
         .runs
@@ -38,14 +40,20 @@ pub(super) fn problems(summary: &Summary) -> Vec<Problem> {
             found.root().is_none(),
         )
     });
+    let mut by_clue = ByClue::default();
+    (0..problems.len()).for_each(|number| by_clue.add(number, &problems));
     for (place, run, found) in invalid {
-        let admitting = problems
-            .iter_mut()
-            .filter(|problem| admits(problem, run, &found, summary));
+        let admitting = match run.reproduces {
+            Some(_) => (0..problems.len()).collect(),
+            None => by_clue.like(&found),
+        };
+        let admitting = (admitting.into_iter())
+            .map(|number| (number, &problems[number]))
+            .filter(|(_, problem)| admits(problem, run, &found, summary));
         let (proven, unproven): (Vec<_>, Vec<_>) =
-            admitting.partition(|problem| has_evidence(problem, run, &found, summary));
+            admitting.partition(|(_, problem)| has_evidence(problem, run, &found, summary));
         // Of several, one that this run has given all that it needs is likelier than one that needs less.
-        let best = proven.into_iter().min_by_key(|problem| {
+        let best = proven.into_iter().min_by_key(|(_, problem)| {
             let needs = problem
                 .explanation
                 .as_ref()
@@ -57,19 +65,21 @@ pub(super) fn problems(summary: &Summary) -> Vec<Problem> {
                 Reverse(needs),
             )
         });
-        match best {
-            Some(problem) => join(problem, place, summary),
+        let number = match best {
+            Some((number, _)) => number,
             None => {
                 let mut problem = Problem::founded(
                     &found,
                     &run.system,
                     &format!("{} {:?}", run.seed, run.began),
                 );
-                problem.resembles = unproven.first().map(|earlier| earlier.id.clone());
-                join(&mut problem, place, summary);
+                problem.resembles = unproven.first().map(|(_, earlier)| earlier.id.clone());
                 problems.push(problem);
+                problems.len() - 1
             }
-        }
+        };
+        join(&mut problems[number], place, summary);
+        by_clue.add(number, &problems);
     }
     supersede(&mut problems);
     let accepted = BTreeSet::from_iter(
@@ -107,7 +117,7 @@ pub(super) fn problems(summary: &Summary) -> Vec<Problem> {
     }));
     problems
         .iter_mut()
-        .for_each(|problem| conclude(problem, summary));
+        .for_each(|problem| conclude(problem, summary, census));
     // It is best to begin with one whose fix the next campaign can confirm.
     problems.sort_by_key(|problem| {
         (
@@ -118,6 +128,24 @@ pub(super) fn problems(summary: &Summary) -> Vec<Problem> {
         )
     });
     problems
+}
+
+/// The numbers of the problems, by the clues of their fingerprints.
+#[derive(Default)]
+struct ByClue(BTreeMap<Clue, BTreeSet<usize>>);
+
+impl ByClue {
+    fn add(&mut self, number: usize, problems: &[Problem]) {
+        for clue in (problems[number].fingerprints.iter()).flat_map(Fingerprint::clues) {
+            self.0.entry(clue).or_default().insert(number);
+        }
+    }
+
+    /// Returns at least those that have some likeness to `found`, in order.
+    fn like(&self, found: &Fingerprint) -> Vec<usize> {
+        let numbers = found.clues().filter_map(|clue| self.0.get(&clue)).flatten();
+        Vec::from_iter(BTreeSet::from_iter(numbers.copied()))
+    }
 }
 
 /// Gives an inherited problem the status that its plan has shown. A run may yet make it known.
@@ -321,19 +349,15 @@ fn join(problem: &mut Problem, place: usize, summary: &Summary) {
 }
 
 /// Counts a problem's runs, and picks its example.
-fn conclude(problem: &mut Problem, summary: &Summary) {
+fn conclude(problem: &mut Problem, summary: &Summary, census: &Census<'_>) {
     let runs = Vec::from_iter(problem.runs.iter().map(|place| &summary.runs[*place]));
     for run in &runs {
         problem.cells.insert(run.cell.clone());
         problem.see_on(run.began.as_deref().unwrap_or(&summary.began));
     }
-    let of_cells = summary
-        .runs
-        .iter()
-        .filter(|run| problem.cells.contains(&run.cell));
     problem.rate = Rate {
         failed: runs.len() as u64,
-        runs: of_cells.count() as u64,
+        runs: census.runs_of(&problem.cells),
     };
     let examples = problem
         .explained_run
@@ -354,7 +378,7 @@ fn conclude(problem: &mut Problem, summary: &Summary) {
             }),
         )
     }) else {
-        let untried = problem.untried_faults(summary);
+        let untried = census.untried_faults(problem);
         if problem.status == Status::Quiet && !problem.retest.has_runs() && !untried.is_empty() {
             problem.status = Status::NotRun;
             problem.reason = Some(format!(

@@ -1,5 +1,6 @@
 //! A campaign's summary as JUnit XML.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use checkers::Verdict;
@@ -45,7 +46,20 @@ pub(crate) fn render(summary: &Summary) -> Result<String, SerializeError> {
         suite.add_test_case(case);
     }
     let problems = (summary.groups.iter()).filter(|problem| problem.status != Status::Accepted);
-    suite.add_test_cases(problems.map(|problem| case_of(problem, summary)));
+    let mut namesakes = BTreeMap::new();
+    for problem in &summary.groups {
+        *namesakes
+            .entry((&problem.system, &problem.title))
+            .or_insert(0) += 1;
+    }
+    suite.add_test_cases(problems.map(|problem| {
+        // CI servers take cases of one name for one test.
+        let name = match namesakes[&(&problem.system, &problem.title)] {
+            1 => problem.title.clone(),
+            _ => format!("{} ({})", problem.title, problem.id),
+        };
+        case_of(name, problem, summary)
+    }));
     if !summary.problems.is_empty() {
         let mut case = TestCase::new(
             "the campaign is complete",
@@ -58,7 +72,7 @@ pub(crate) fn render(summary: &Summary) -> Result<String, SerializeError> {
     document("whitewater campaign", suite)
 }
 
-fn case_of(problem: &Problem, summary: &Summary) -> TestCase {
+fn case_of(name: String, problem: &Problem, summary: &Summary) -> TestCase {
     let (mut status, kind) = match problem.status {
         _ if problem.is_undecided => (
             TestCaseStatus::non_success(NonSuccessKind::Error),
@@ -84,13 +98,6 @@ fn case_of(problem: &Problem, summary: &Summary) -> TestCase {
         .and_then(|run| run.text.as_deref());
     status.set_message(message.join("; ")).set_type(kind);
     status.set_description(text.unwrap_or_default());
-    // CI servers take cases of one name for one test.
-    let mut namesakes = (summary.groups.iter())
-        .filter(|other| (&other.system, &other.title) == (&problem.system, &problem.title));
-    let name = match namesakes.nth(1) {
-        Some(_) => format!("{} ({})", problem.title, problem.id),
-        None => problem.title.clone(),
-    };
     let mut case = TestCase::new(name, status);
     case.set_classname(format!("{}.problems", problem.system))
         .set_time(Duration::ZERO);

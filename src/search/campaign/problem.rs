@@ -170,22 +170,6 @@ impl Problem {
         self.runs.iter().map(|place| &summary.runs[*place])
     }
 
-    /// Returns its faults that the runs of its system and workloads could not have had, or all if they
-    /// had none. Most faults of a run are incidental, so one that chance left out does not count.
-    pub(crate) fn untried_faults(&self, summary: &Summary) -> BTreeSet<String> {
-        let alike = summary.runs.iter().filter(|run| {
-            run.system == self.system
-                && self.signatures.iter().any(|it| it.workload == run.workload)
-        });
-        let exercised = BTreeSet::from_iter(alike.clone().flat_map(|run| run.exercised.clone()));
-        let mut untried = &self.faults - &exercised;
-        if untried != self.faults {
-            let cells = alike.filter_map(|run| summary.untried.get(&run.cell));
-            untried.retain(|kind| !cells.clone().any(|cell| cell.faults.contains(kind)));
-        }
-        untried
-    }
-
     /// Returns its example if that has a text report, or else another of its runs that has.
     pub(crate) fn reported_run<'a>(&'a self, summary: &'a Summary) -> Option<&'a RunSummary> {
         let reported = self.runs_in(summary).filter(|run| run.text.is_some());

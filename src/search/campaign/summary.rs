@@ -211,9 +211,7 @@ impl Summary {
             .and_then(|it| it.modified())
             .or_usage(what)?;
         migrate::campaign(&mut summary, written);
-        for failure in std::mem::take(&mut summary.failures) {
-            failure.restore(&mut summary.runs);
-        }
+        Failure::restore(std::mem::take(&mut summary.failures), &mut summary.runs);
         for kept in summary.runs.iter_mut().map(|run| &mut run.folder) {
             *kept = kept
                 .as_ref()
@@ -265,12 +263,12 @@ impl Summary {
 
     /// Adds problems of an earlier night, or the runs of their plans to those that it has.
     pub(crate) fn inherit(&mut self, problems: impl IntoIterator<Item = Inherited>) {
+        let ids = self.inherited.iter().map(|own| own.problem.id.clone());
+        let mut places = BTreeMap::from_iter(ids.enumerate().rev().map(|(at, id)| (id, at)));
         for other in problems {
-            match self
-                .inherited
-                .iter_mut()
-                .find(|own| own.problem.id == other.problem.id)
-            {
+            let place = places.entry(other.problem.id.clone());
+            let place = *place.or_insert(self.inherited.len());
+            match self.inherited.get_mut(place) {
                 Some(own) => {
                     own.retest = own.retest.plus(other.retest);
                     own.obstacle.take_if(|_| own.retest.has_runs());

@@ -1,6 +1,6 @@
 //! Copies run folders into a merge, so that the merged folder is enough to read and replay them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
@@ -24,11 +24,9 @@ pub(crate) fn collect_evidence(summary: &mut Summary, sources: &Sources, out: &P
             .iter()
             .map(|failure| failure.folder.clone()),
     );
-    for problem in &summary.groups {
-        if !folders.contains(&problem.folder) {
-            folders.push(problem.folder.clone());
-        }
-    }
+    let mut known = BTreeSet::from_iter(folders.clone());
+    let of_problems = summary.groups.iter().map(|problem| problem.folder.clone());
+    folders.extend(of_problems.filter(|folder| known.insert(folder.clone())));
     let examples = (1..)
         .zip(folders)
         .filter_map(|(number, folder)| Some((folder?, format!("F{number}"))));

@@ -25,8 +25,9 @@ pub(crate) fn render(summary: &Summary) -> String {
     let mut text = joined(summary.caveats())
         + &run_table(summary, Extent::Whole)
         + &joined(headlines(summary));
+    let columns = title_columns(summary);
     for problem in &summary.groups {
-        text += &problem_row(problem, summary);
+        text += &problem_row(problem, columns);
         text.extend(problem_details(problem));
         if let Some(entry) = problem.entry_to_accept() {
             text += &format!("{INDENT}to accept it, add this to the accepted problems:\n");
@@ -50,10 +51,11 @@ fn note_lines(note: String) -> String {
 /// Renders the problems of the campaign in `folder` on one screen, which ends with `paths`.
 pub(crate) fn ending(summary: &Summary, folder: &Path, paths: String) -> String {
     let mut passages = vec![Rank::Essential.text(joined(headlines(summary)))];
+    let columns = title_columns(summary);
     let open = summary.groups.partition_point(Problem::is_open);
     let (described, listed) = summary.groups.split_at(open.min(DESCRIBED_MAX));
     for (place, problem) in described.iter().enumerate() {
-        passages.push(Rank::Essential.text(problem_row(problem, summary)));
+        passages.push(Rank::Essential.text(problem_row(problem, columns)));
         if place > 0 {
             passages.push(Rank::Aside.entries(problem_details(problem)));
             passages.push(Rank::Aside.entries(story(problem)));
@@ -67,7 +69,7 @@ pub(crate) fn ending(summary: &Summary, folder: &Path, paths: String) -> String 
             passages.push(Rank::Essential.text("\n"));
         }
     }
-    passages.push(Rank::Proof.entries(listed.iter().map(|problem| problem_row(problem, summary))));
+    passages.push(Rank::Proof.entries(listed.iter().map(|problem| problem_row(problem, columns))));
     passages.push(Rank::Proof.text(joined(standing::in_brief(summary))));
 
     let warnings = Reservation::all(summary)
@@ -137,9 +139,12 @@ fn joined(lines: impl IntoIterator<Item = String>) -> String {
         .collect()
 }
 
-fn problem_row(problem: &Problem, summary: &Summary) -> String {
+fn title_columns(summary: &Summary) -> usize {
     let titles = summary.groups.iter().map(|problem| width(&problem.title));
-    let columns = titles.max().unwrap_or(0).min(80);
+    titles.max().unwrap_or(0).min(80)
+}
+
+fn problem_row(problem: &Problem, columns: usize) -> String {
     joined([format!(
         "{:<6} {:<columns$}  {}",
         problem.status,
