@@ -1,14 +1,14 @@
 #!/usr/bin/env python3
-"""Compares `whitewater check` with AWDIT: verdicts on random histories, and wall times on long ones.
+"""Compares `whitewater check` with AWDIT: verdicts on random histories, and CPU times on long ones.
 
 docs/evidence.md has the method and the results.
 """
 
 import argparse
 import random
+import resource
 import subprocess
 import sys
-import time
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -98,14 +98,19 @@ def session_of(step: str) -> int:
     return int(step.split(",")[2])
 
 
+def cpu_of_children() -> float:
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return usage.ru_utime + usage.ru_stime
+
+
 def compare_times(tools: Tools, file: Path, level: str, repeats: int) -> None:
     columns = [("AWDIT", tools.theirs, level), *((name, tools.ours, name) for name in (level, f"awdit-{level}"))]
     seconds: dict[str, list[float]] = {name: [] for name, _, _ in columns}
     for name, check, model in columns * repeats:
-        start = time.perf_counter()
+        start = cpu_of_children()
         if not check(model, file):
             sys.exit(f"{name} blames the serial history {file}")
-        seconds[name].append(time.perf_counter() - start)
+        seconds[name].append(cpu_of_children() - start)
     print(file.name, *(f"{name} {min(runs):.2f} s" for name, runs in seconds.items()), sep=" | ", flush=True)
 
 

@@ -1,14 +1,14 @@
-"""Times `whitewater check` beside the released Porcupine module (docs/evidence.md).
+"""Measures the CPU time of `whitewater check` beside the released Porcupine module (docs/evidence.md).
 
 python3 benches/porcupine.py WHITEWATER SCRATCH_FOLDER
 """
 
 import json
+import resource
 import shutil
 import statistics
 import subprocess
 import sys
-import time
 from pathlib import Path
 
 MODULE = "github.com/anishathalye/porcupine"
@@ -26,12 +26,17 @@ def build(scratch: Path) -> Path:
     return Path(json.loads(subprocess.check_output(["go", "list", "-m", "-json", MODULE], cwd=example))["Dir"])
 
 
+def cpu_of_children() -> float:
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return usage.ru_utime + usage.ru_stime
+
+
 def seconds_of(command: list[str], code: int, folder: Path) -> float:
-    begin = time.monotonic()
+    begin = cpu_of_children()
     ended = subprocess.run(command, cwd=folder, capture_output=True, check=False)
     if ended.returncode != code or b"no tests to run" in ended.stderr:
         sys.exit(f"{' '.join(command)} did not give the right verdict: {ended.stderr.decode()}")
-    return time.monotonic() - begin
+    return cpu_of_children() - begin
 
 
 def main(whitewater: Path, scratch: Path) -> None:
