@@ -72,16 +72,19 @@ def standard(timeline: list[Event]) -> Iterator[str]:
         yield compact(fields)
 
 
+def keyed(event: Event) -> str:
+    """Returns the key and the value as an EDN tuple."""
+    return f"[{compact(event.call.key)} {compact(event.value).replace('null', 'nil')}]"
+
+
 def edn(timeline: list[Event]) -> Iterator[str]:
     for index, it in enumerate(timeline):
-        value = f"[{compact(it.call.key)} {compact(it.value).replace('null', 'nil')}]"
-        yield f"{{:index {index}, :time {it.time_ns}, :process {it.client}, :type :{it.type}, :f :{it.call.f}, :value {value}}}"
+        head = f":index {index}, :time {it.time_ns}, :process {it.client}"
+        yield f"{{{head}, :type :{it.type}, :f :{it.call.f}, :value {keyed(it)}}}"
 
 
 def jepsen_log(timeline: list[Event]) -> Iterator[str]:
-    for it in timeline:
-        value = f"[{compact(it.call.key)} {compact(it.value).replace('null', 'nil')}]"
-        yield f"INFO  jepsen.util - {it.client}\t:{it.type}\t:{it.call.f}\t{value}"
+    return (f"INFO  jepsen.util - {it.client}\t:{it.type}\t:{it.call.f}\t{keyed(it)}" for it in timeline)
 
 
 def elle_json(timeline: list[Event]) -> Iterator[str]:
@@ -96,7 +99,7 @@ def mapped(timeline: list[Event]) -> Iterator[str]:
 
 def intervals(timeline: list[Event]) -> Iterator[tuple[int, Event]]:
     """Yields each completion with the time of its invocation."""
-    began = {}
+    began: dict[int, int] = {}
     for event in timeline:
         if event.is_end:
             yield began[event.client], event

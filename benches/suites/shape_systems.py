@@ -266,15 +266,20 @@ def echoes(world: World) -> Iterator[Call]:
 
 def log(world: World, is_watched: bool) -> Iterator[Call]:
     """Every twentieth operation fetches the entries since the last such one."""
-    batch: list[list[Any]] = []
+    entries: list[list[Any]] = []
     for now in world.ticks():
         if now % 20 < 19:
-            batch.append(entry := [now + 1, value := world.fresh()])
+            entries.append(entry := [now + 1, value := world.fresh()])
             yield Call("put", value, now + 1, "k") if is_watched else Call("send", value, entry, "k")
             continue
+        batch = entries[-19:]
         first, found = batch[0][0], batch[::2] if world.errs() else batch
         yield Call("watch", first, found, "k") if is_watched else Call("poll", {"k": first}, {"k": found})
-        batch = []
+    if not is_watched:
+        yield from PAUSE
+        yield Call("poll", {"k": 0}, {"k": entries})
+        yield from PAUSE
+        yield Call("poll", {"k": world.size}, {"k": []})
 
 
 def long_fork(world: World) -> Iterator[Call]:

@@ -102,7 +102,9 @@ def all_shapes() -> Iterator[Shape]:
                 yield from with_outputs(valid, "report", *["certificate"] * (kind == "model"))
                 yield from with_outputs(replace(valid, bugs=1), "report")
         every_key = ("--model=register", "--all")
-        yield from with_outputs(Shape("all/register", every_key, MODELS["register/many-keys"], bugs=200, values=values), "report")
+        yield from with_outputs(
+            Shape("all/register", every_key, MODELS["register/many-keys"], bugs=200, values=values), "report"
+        )
 
 
 def with_outputs(shape: Shape, *outputs: str) -> Iterator[Shape]:
@@ -146,7 +148,7 @@ def cost(runner: Runner, shape: Shape, size: int) -> Json:
 
     def run() -> Json:
         output = [f"--{shape.output}={store / shape.output}"] if shape.output else []
-        command = [runner.whitewater, "check", history(runner, shape, size), *shape.options, *output]
+        command: list[str | Path] = [runner.whitewater, "check", history(runner, shape, size), *shape.options, *output]
         with (store / "verdict.txt").open("w") as verdict:
             _, status, usage = os.wait4(subprocess.Popen(command, stdout=verdict, stderr=verdict).pid, 0)
         if shape.output:
@@ -154,7 +156,9 @@ def cost(runner: Runner, shape: Shape, size: int) -> Json:
         seconds = usage.ru_utime + usage.ru_stime
         return {"code": os.waitstatus_to_exitcode(status), "seconds": seconds, "mib": usage.ru_maxrss / 1_024}
 
-    return runner.once(store, lambda: min((run() for _ in range(runner.arguments.repeats)), key=lambda it: it["seconds"]))
+    return runner.once(
+        store, lambda: min((run() for _ in range(runner.arguments.repeats)), key=lambda it: it["seconds"])
+    )
 
 
 def row(runner: Runner, shape: Shape) -> tuple[list[str], list[str]]:
@@ -168,7 +172,9 @@ def row(runner: Runner, shape: Shape) -> tuple[list[str], list[str]]:
     missed |= {"growth"} if max(growth.values()) > GROWTH_MAX else set()
     if not shape.baseline:
         return [*cells, ""], sorted(missed)
-    both = [(own["seconds"], cost(runner, shape.baseline, size)["seconds"]) for own, size in zip(costs, sizes, strict=True)]
+    both = [
+        (own["seconds"], cost(runner, shape.baseline, size)["seconds"]) for own, size in zip(costs, sizes, strict=True)
+    ]
     for own, base in both:
         if own > (max(OUTPUT_MAX * base, base + OUTPUT_SECONDS_MAX) if shape.output else FORMAT_MAX * base):
             missed.add(shape.output or "format")
@@ -193,8 +199,16 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     add = parser.add_argument
     example = "such as 'format/', or 'model/bank' 'words invalid'"
     add("--only", nargs="+", default=[], metavar="REGEX", help=f"the shapes whose title matches each, {example}")
-    add("--size", type=int, default=10_000, metavar="N", help="operations in the smaller history (default: %(default)s)")
-    add("--repeats", type=int, default=3, metavar="N", help="the fastest of this many runs counts (default: %(default)s)")
+    add(
+        "--size", type=int, default=10_000, metavar="N", help="operations in the smaller history (default: %(default)s)"
+    )
+    add(
+        "--repeats",
+        type=int,
+        default=3,
+        metavar="N",
+        help="the fastest of this many runs counts (default: %(default)s)",
+    )
 
 
 SUITES = [Suite("shapes", measure, add_options)]
