@@ -64,7 +64,12 @@ func Serve(model porcupine.Model, decode func(Question) (Call, error)) error {
 		if err != nil {
 			answer = map[string]string{"error": err.Error()}
 		}
-		if err := encoder.Encode(answer); err != nil {
+		if step, isStep := answer.(stepAnswer); isStep {
+			_, err = out.Write(step.appendLine(out.AvailableBuffer()))
+		} else {
+			err = encoder.Encode(answer)
+		}
+		if err != nil {
 			return err
 		}
 		// Questions come in batches, so one write can carry many answers.
@@ -164,8 +169,17 @@ func (s *server) answerDescribe(q Question, line []byte) (any, error) {
 }
 
 type stepAnswer struct {
-	OK    bool `json:"ok"`
-	State int  `json:"state"`
+	ok    bool
+	state int
+}
+
+// appendLine writes the most frequent answer without encoding/json.
+func (a stepAnswer) appendLine(line []byte) []byte {
+	if !a.ok {
+		return append(line, "{\"ok\":false}\n"...)
+	}
+	line = strconv.AppendInt(append(line, `{"ok":true,"state":`...), int64(a.state), 10)
+	return append(line, "}\n"...)
 }
 
 func (s *server) answerStep(from, call int) stepAnswer {
