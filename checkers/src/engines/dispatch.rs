@@ -10,8 +10,8 @@
 //! | a register with unique values; lists and strings whose appends are read | zones | a replay of the order if valid, otherwise the register search |
 //! | a register where a value is read before it can have been written | one pass | the register search |
 //! | any other register, lock or set element | the register search, alternating with depth-first search | an exhaustive search of the counterexample |
-//! | `set`, `mutex`, `counter`, `versioned-register` | the model's monitor, if applicable | the general search, on all of a small part or a prefix of a large one |
-//! | `fifo-queue`, `stack`, `priority-queue`, `bank`, `counter` with different amounts | the model's monitor, if applicable | a replay if valid, otherwise the general search |
+//! | `mutex`, `counter`, `versioned-register` | the model's monitor, if applicable | the general search, on all of a small part or a prefix of a large one |
+//! | `set`, `fifo-queue`, `stack`, `priority-queue`, `bank`, `counter` with different amounts | the model's monitor, if applicable | a replay if valid, otherwise the general search |
 //! | `kv` with deletes that report whether the key existed, or appends that failed compare-and-sets may have seen | a relaxed register, whose order is repaired at illegal steps | a replay if valid, otherwise the general search |
 //! | `multi-register` | tests for values overwritten, replaced too often or never written; then the general search | the general search |
 //! | everything else | the general search, with local refutation where it is stuck | an exhaustive search of the counterexample |

@@ -185,6 +185,40 @@ impl Model for Set {
         }
     }
 
+    /// Keeps each set apart, so that a full read costs no more than its own length.
+    fn allows(&self, start: &Self::State, ops: &[&SetOp]) -> Option<bool> {
+        (start.len() == 0).then_some(())?;
+        // The size of each set, and the membership of the elements that were updated.
+        let mut sets = FxHashMap::<&Value, (usize, FxHashMap<&Value, bool>)>::default();
+        for op in ops {
+            let set = (op.element().map(|it| &it.set)).or(op.full_read().map(|it| it.0))?;
+            let unchanged = || (self.initial.len(), FxHashMap::default());
+            let (size, updated) = sets.entry(set).or_insert_with(unchanged);
+            let is_in = |value: &Value| {
+                let starts_in = || self.initial.binary_search(value).is_ok();
+                updated.get(value).copied().unwrap_or_else(starts_in)
+            };
+            let was_in = op.element().is_some_and(|it| is_in(&it.value));
+            let (is_legal, stays) = match op {
+                SetOp::Add(_) => (true, true),
+                SetOp::AddNew(_) => (!was_in, true),
+                SetOp::Remove(_) => (true, false),
+                SetOp::RemoveFound(_) => (was_in, false),
+                SetOp::Contains(_, found) => (was_in == *found, was_in),
+                SetOp::ReadAll(_, all) => {
+                    let is_set = all.windows(2).all(|pair| pair[0] != pair[1]);
+                    (all.len() == *size && is_set && all.iter().all(is_in), false)
+                }
+            };
+            if !is_legal {
+                return Some(false);
+            }
+            *size = *size + usize::from(stays) - usize::from(was_in);
+            updated.extend(op.element().map(|it| (&it.value, stays)));
+        }
+        Some(true)
+    }
+
     fn is_observer(&self, op: &SetOp) -> bool {
         matches!(op, SetOp::Contains(..) | SetOp::ReadAll(..))
     }

@@ -30,6 +30,8 @@
 //! Apart from sorting, the time is linear in the total size of the reads. The algorithm is our own.
 //! Jepsen's `set-full` and lattice agreement also rely on reads of a growing set forming a chain.
 
+use std::cmp::Ordering;
+
 use histories::Value;
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -48,10 +50,21 @@ pub(crate) fn decide(
     if history.iter().any(|interval| removes(&interval.op)) {
         return None;
     }
-    let checked = by_set(starts_in, history)
-        .and_then(|sets| sets.into_iter().try_for_each(|set| set.check(initial)));
-    Some(checked.map_or_else(violated, |()| Monitored::Linearizable))
+    let mut places = Vec::with_capacity(history.len());
+    let checked = by_set(starts_in, history).and_then(|sets| {
+        let mut sets = sets.into_iter();
+        sets.try_for_each(|set| set.check(initial, history, &mut places))
+    });
+    places.sort_unstable();
+    let order = places.into_iter().map(|(.., call)| call).collect();
+    Some(checked.map_or_else(violated, |()| Monitored::Ordered(order)))
 }
+
+/// Where a call takes effect: its time, its layer, its order relative to the layer's moment, and the call.
+type Place = (u64, usize, Ordering, usize);
+
+/// The layer of the elements that no read shows.
+const UNSEEN: usize = usize::MAX;
 
 /// The error is calls that contradict each other.
 type Checked<T = ()> = Result<T, Vec<usize>>;
@@ -91,6 +104,8 @@ struct Moment {
     added: u64,
     /// The add that reported the element as new.
     new: Option<usize>,
+    /// The number of its layer.
+    layer: usize,
 }
 
 impl Moment {
@@ -103,6 +118,7 @@ impl Moment {
             observed,
             added,
             new: None,
+            layer: UNSEEN,
         }
     }
 
@@ -148,6 +164,8 @@ struct Read<'a> {
 struct SetOps<'a> {
     moments: FxHashMap<&'a Value, Moment>,
     reads: Vec<Read<'a>>,
+    /// The calls on single elements.
+    calls: Vec<(usize, &'a Value)>,
 }
 
 /// Groups the history by set, in the order of their first reads.
@@ -163,8 +181,9 @@ fn by_set(
             before: interval.ends.map_or(Span::ANY.before, bound),
         };
         if let Some(element) = interval.op.element() {
-            let moments = &mut sets.entry(&element.set).or_default().moments;
-            let moment = moments.entry(&element.value);
+            let set = sets.entry(&element.set).or_default();
+            set.calls.push((call, &element.value));
+            let moment = set.moments.entry(&element.value);
             let moment = moment.or_insert_with(|| Moment::new(starts_in(element)));
             moment.learn(&interval.op, span)?;
         } else if let (SetOp::ReadAll(set, shown), Some(_)) = (&interval.op, interval.ends) {
@@ -185,7 +204,8 @@ struct Layer {
     span: Span,
     /// For elements, a read that shows them but no element of a later layer.
     link: Option<usize>,
-    is_reads: bool,
+    /// The reads, if it has no elements.
+    reads: Vec<usize>,
 }
 
 impl Layer {
@@ -194,23 +214,35 @@ impl Layer {
         Layer {
             span: spans.fold(Span::ANY, Span::and),
             link,
-            is_reads: false,
+            reads: Vec::new(),
         }
     }
 }
 
 impl<'a> SetOps<'a> {
     /// Checks that every element has a span, and that no layer ends before an earlier one begins.
-    fn check(self, initial: &'a [Value]) -> Checked {
+    /// Adds the place of each call that takes effect to `places`.
+    fn check(
+        mut self,
+        initial: &'a [Value],
+        history: &[Interval<SetOp>],
+        places: &mut Vec<Place>,
+    ) -> Checked {
         for Span { after, before } in self.moments.values().map(Moment::span) {
             if after.0 > before.0 {
                 return Err(after.1.into_iter().chain(before.1).collect());
             }
         }
         let (mut after, mut link) = (Span::ANY.after, None);
-        for layer in self.layers(initial)? {
+        let begins = |call: usize| history[call].begins.saturating_add(1);
+        // The latest start among the layers before each.
+        let mut starts = Vec::new();
+        for (number, layer) in self.layers(initial)?.into_iter().enumerate() {
+            starts.push(after.0);
+            let place = |&call: &usize| (after.0.max(begins(call)), number, Ordering::Equal, call);
+            places.extend(layer.reads.iter().map(place));
             if after.0 > layer.span.before.0 {
-                let link = link.filter(|_| !layer.is_reads);
+                let link = link.filter(|_| layer.reads.is_empty());
                 let calls = [after.1, link, layer.span.before.1];
                 return Err(calls.into_iter().flatten().collect());
             }
@@ -218,37 +250,60 @@ impl<'a> SetOps<'a> {
                 (after, link) = (layer.span.after, layer.link);
             }
         }
+        for (call, value) in self.calls {
+            let (moment, Interval { op, ends, .. }) = (&self.moments[value], &history[call]);
+            let layer = moment.layer.min(starts.len() - 1);
+            let time = moment.span().after.0.max(starts[layer]);
+            let is_first = moment
+                .new
+                .map_or(begins(call) == moment.added, |new| new == call);
+            places.push(match op {
+                SetOp::Add(_) | SetOp::AddNew(_) if is_first => {
+                    (time, layer, Ordering::Equal, call)
+                }
+                _ if ends.is_none() => continue,
+                SetOp::Contains(_, false) => (begins(call), layer, Ordering::Less, call),
+                _ => (time.max(begins(call)), layer, Ordering::Greater, call),
+            });
+        }
         Ok(())
     }
 
     /// Builds the layers, or returns two reads such that neither contains the other.
-    fn layers(self, initial: &'a [Value]) -> Checked<Vec<Layer>> {
-        let mut unseen = self.moments;
+    fn layers(&mut self, initial: &'a [Value]) -> Checked<Vec<Layer>> {
+        let (moments, reads) = (&mut self.moments, std::mem::take(&mut self.reads));
         for value in initial {
-            unseen.entry(value).or_insert(Moment::new(true));
+            moments.entry(value).or_insert(Moment::new(true));
         }
         let mut seen: FxHashSet<&Value> = FxHashSet::default();
         let mut layers: Vec<Layer> = Vec::new();
         let mut last = None;
-        for Read { call, shown, span } in sorted(self.reads, |read| read.shown.len()) {
+        for Read { call, shown, span } in sorted(reads, |read| read.shown.len()) {
             let new: Vec<&Value> = shown.iter().filter(|value| seen.insert(value)).collect();
             if let Some(last) = last.replace(call).filter(|_| shown.len() < seen.len()) {
                 return Err(vec![last, call]);
             }
             if let Some(reads) = layers.last_mut().filter(|_| new.is_empty()) {
                 reads.span = reads.span.and(span);
+                reads.reads.push(call);
                 continue;
             }
-            let moment = |value| unseen.remove(value).unwrap_or(Moment::new(false));
+            let layer = layers.len();
+            let moment = |value| {
+                let moment = moments.entry(value).or_insert(Moment::new(false));
+                moment.layer = layer;
+                *moment
+            };
             layers.push(Layer::of_elements(new.into_iter().map(moment), Some(call)));
             layers.push(Layer {
                 span,
                 link: None,
-                is_reads: true,
+                reads: vec![call],
             });
         }
         // No layer follows these elements, so their start times need no evidence.
-        layers.push(Layer::of_elements(unseen.into_values(), None));
+        let unseen = moments.values().filter(|it| it.layer == UNSEEN);
+        layers.push(Layer::of_elements(unseen.copied(), None));
         Ok(layers)
     }
 }

@@ -222,3 +222,22 @@ fn an_element_is_a_register() {
         .collect();
     assert_eq!(set.register_view(&out, &mixed), None);
 }
+
+/// Goal: a replay without copies allows what the steps do. Method: all short sequences.
+#[test]
+fn sequences_are_allowed_as_their_steps_are() {
+    let samples = crate::testing::samples(
+        "add 1 -> nil; add 2 -> true; remove 1 -> nil; remove 2 -> true; contains 1 -> true; \
+         contains 2 -> false; read nil -> [1]; read nil -> [1 2]; read nil -> [1 1]; add@k 2 -> nil",
+    );
+    for initial in [None, Some(&Value::List(vec![Value::Int(1)]))] {
+        let model = Set::new(initial, NilReads::Observe).unwrap();
+        let ops = Vec::from_iter(samples.iter().map(|it| model.parse(it).unwrap().unwrap()));
+        let start = model.initial(None);
+        for number in 0..10_000 {
+            let ops = [1, 10, 100, 1_000].map(|unit| &ops[number / unit % 10]);
+            let end = (ops.iter()).try_fold(start.clone(), |state, op| model.step(&state, op));
+            assert_eq!(model.allows(&start, &ops), Some(end.is_some()), "{ops:?}");
+        }
+    }
+}
