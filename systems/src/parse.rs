@@ -147,7 +147,12 @@ pub fn toml<T: DeserializeOwned>(text: &str) -> Result<T, Problem> {
     toml::from_str(text).map_err(|error| {
         let line = error.span().map(|Range { start, .. }| line_of(text, start));
         let mut message = error.message().trim().to_owned();
-        let hint = nearest_field(&message).map(|field| format!("did you mean `{field}`?"));
+        let mut hint = nearest_field(&message).map(|field| format!("did you mean `{field}`?"));
+        if let Some((name, mark)) = error.span().and_then(|span| lookalike(text, span.start)) {
+            message = format!("{message}: the line has {name} (U+{:04X})", u32::from(mark));
+            hint =
+                Some("replace it with a plain one; text from a web page often has them".to_owned());
+        }
         if let Some(field) = line.and_then(|line| field_of(text, line))
             && !message.contains(&format!("`{field}`"))
         {
@@ -226,6 +231,21 @@ pub fn has_field(text: &str, field: &str) -> bool {
 enum Place<'a> {
     Table(&'a DeTable<'a>),
     List(&'a toml::de::DeArray<'a>),
+}
+
+/// Finds a character that looks like a plain one, in the line of this offset.
+fn lookalike(text: &str, offset: usize) -> Option<(&'static str, char)> {
+    let line = text.lines().nth(line_of(text, offset) - 1)?;
+    // Those within strings and comments do no harm.
+    let outside = line.split('#').next()?.split(['"', '\'']).step_by(2);
+    outside.flat_map(str::chars).find_map(|mark| match mark {
+        '\u{a0}' | '\u{202f}' => Some(("a no-break space", mark)),
+        '“' | '”' | '„' | '‘' | '’' => Some(("a typographic quote", mark)),
+        _ if !mark.is_ascii() && mark.is_whitespace() || mark == '\u{200b}' => {
+            Some(("a typographic space", mark))
+        }
+        _ => None,
+    })
 }
 
 /// Returns the one-based line of a byte offset.

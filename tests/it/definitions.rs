@@ -151,6 +151,8 @@ fn a_definition_that_is_wrong_is_refused_with_file_line_and_field() {
         2,
         &["mine.toml:8: ", "`argz`", "did you mean `args`?"],
     );
+    let wrong = shell("", SHELL).replace("[node]", "[node]\nuser\u{a0}= 1");
+    check(&wrong, &[], 2, &["mine.toml:8: ", "a no-break space"]);
     let wrong = shell("{node.nam}", SHELL);
     check(
         &wrong,
