@@ -159,7 +159,16 @@ impl Model for VersionedRegister {
                     _ => VersionedOp::Cas(old, value.clone(), new_version(operation, value)?),
                 }
             }
-            _ => return Err(operation.unknown("read (get), write (put) or cas")),
+            "cas-value" => {
+                let (old, value) = operation.cas()?;
+                let swap = |version| VersionedOp::Swap(old.clone(), value.clone(), version);
+                match operation.result() {
+                    Some(Value::Bool(false)) => VersionedOp::Differs(old.clone()),
+                    Some(Value::Bool(true)) => swap(None),
+                    _ => swap(new_version(operation, value)?),
+                }
+            }
+            _ => return Err(operation.unknown("read (get), write (put), cas or cas-value")),
         }))
     }
 
@@ -175,8 +184,13 @@ impl Model for VersionedRegister {
         match op {
             VersionedOp::Read(version, value) => (state.may_be(*version) && state.value == *value)
                 .then(|| Versioned::exactly(*version, value.clone())),
-            VersionedOp::Write(value, None) => Versioned::above(state.version, value.clone()),
-            VersionedOp::Write(value, Some(version)) => {
+            VersionedOp::Swap(old, ..) if *old != state.value => None,
+            VersionedOp::Differs(old) => (*old != state.value).then(|| state.clone()),
+            VersionedOp::Write(value, None) | VersionedOp::Swap(_, value, None) => {
+                Versioned::above(state.version, value.clone())
+            }
+            VersionedOp::Write(value, Some(version))
+            | VersionedOp::Swap(_, value, Some(version)) => {
                 (*version > state.version).then(|| Versioned::exactly(*version, value.clone()))
             }
             VersionedOp::Cas(expected, ..) if !state.may_be(*expected) => None,
@@ -193,6 +207,7 @@ impl Model for VersionedRegister {
         match op {
             VersionedOp::Read(version, value)
             | VersionedOp::Write(value, Some(version))
+            | VersionedOp::Swap(_, value, Some(version))
             | VersionedOp::Cas(_, value, Some(version)) => {
                 Some(Versioned::exactly(*version, value.clone()))
             }
@@ -204,10 +219,10 @@ impl Model for VersionedRegister {
     fn marks(&self, op: &VersionedOp) -> Option<(Value, Marks)> {
         let marks = match op {
             VersionedOp::Read(version, _) => Marks::Level((*version).into()),
-            VersionedOp::Write(_, version) | VersionedOp::Cas(_, _, version) => {
-                Marks::Leaves((*version)?.into())
-            }
-            VersionedOp::Mismatch(_) => return None,
+            VersionedOp::Write(_, version)
+            | VersionedOp::Cas(_, _, version)
+            | VersionedOp::Swap(_, _, version) => Marks::Leaves((*version)?.into()),
+            VersionedOp::Mismatch(_) | VersionedOp::Differs(_) => return None,
         };
         Some((Value::Nil, marks))
     }
@@ -217,7 +232,9 @@ impl Model for VersionedRegister {
     fn touches(&self, op: &VersionedOp) -> Option<Touches> {
         let (finds, leaves) = match op {
             VersionedOp::Read(version, _) => (Some(*version), None),
-            VersionedOp::Write(..) => return None,
+            VersionedOp::Write(..) | VersionedOp::Swap(..) | VersionedOp::Differs(_) => {
+                return None;
+            }
             VersionedOp::Cas(expected, _, version) => (Some(*expected), Some((*version)?)),
             VersionedOp::Mismatch(_) => (None, None),
         };
@@ -235,6 +252,9 @@ impl Model for VersionedRegister {
         open: &[&VersionedOp],
     ) -> Vec<bool> {
         use VersionedOp::{Cas, Mismatch, Read, Write};
+        if completed.iter().chain(open).any(|op| op.compares_values()) {
+            return vec![false; open.len()];
+        }
         let start = starts.iter().map(|it| it.version).min().unwrap_or(0);
         let has_mismatch = completed.iter().any(|op| matches!(op, Mismatch(_)));
         // The versions and values that were found, and the largest version found without its value.
@@ -277,7 +297,7 @@ impl Model for VersionedRegister {
         history: &[Interval<VersionedOp>],
         _is_late: &dyn Fn() -> bool,
     ) -> Option<Monitored> {
-        if initial.excluded.is_some() {
+        if initial.excluded.is_some() || history.iter().any(|it| it.op.compares_values()) {
             return None;
         }
         versioned_register::decide(initial.version, &initial.value, history)
@@ -302,6 +322,10 @@ impl Model for VersionedRegister {
                 format!("cas from version {old} to {}", update(value, version))
             }
             VersionedOp::Mismatch(old) => format!("cas that found another version than {old}"),
+            VersionedOp::Swap(old, value, version) => {
+                format!("cas from {} to {}", show(old), update(value, version))
+            }
+            VersionedOp::Differs(old) => format!("cas that found another value than {}", show(old)),
         }
     }
 
@@ -325,6 +349,16 @@ pub enum VersionedOp {
     Cas(u64, Value, Option<u64>),
     /// Found a version other than this one, and changed nothing.
     Mismatch(u64),
+    /// Found the first value and wrote the second as this version (`None` if unknown).
+    Swap(Value, Value, Option<u64>),
+    /// Found a value other than this one, and changed nothing.
+    Differs(Value),
+}
+
+impl VersionedOp {
+    fn compares_values(&self) -> bool {
+        matches!(self, VersionedOp::Swap(..) | VersionedOp::Differs(_))
+    }
 }
 
 #[cfg(test)]

@@ -31,7 +31,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::{NEVER, sorted, violated};
 use crate::model::{Interval, Monitored};
-use crate::models::VersionedOp::{self, Cas, Mismatch, Read, Write};
+use crate::models::VersionedOp::{self, Cas, Differs, Mismatch, Read, Swap, Write};
 
 type History = [Interval<VersionedOp>];
 /// The error holds operations that contradict each other.
@@ -39,7 +39,7 @@ type Checked<T = ()> = Result<T, Vec<usize>>;
 /// A version, an operation that names it, and how.
 type Named<'a> = (u64, usize, Mention<'a>);
 
-/// Decides the history of a register with this initial version and value.
+/// Decides the history of a register with this initial version and value, if no `cas` compares values.
 ///
 /// Returns `None` if the versions show no violation, but a completed update did not report its
 /// version or the guess for the mismatches fails.
@@ -121,7 +121,7 @@ impl<'a> Versions<'a> {
         let mut open = Vec::new();
         for (call, Interval { op, ends, .. }) in history.iter().enumerate() {
             let (follows, made) = match op {
-                Mismatch(_) | Write(_, None) => (None, None),
+                Mismatch(_) | Write(_, None) | Swap(..) | Differs(_) => (None, None),
                 Read(version, _) => (Some(*version), None),
                 Write(value, Some(made)) => (Some(made.saturating_sub(1)), Some((*made, value))),
                 Cas(expected, value, made) => (Some(*expected), made.map(|made| (made, value))),
@@ -138,7 +138,7 @@ impl<'a> Versions<'a> {
                 _ if !is_possible => return Err(vec![call]),
                 Read(version, value) => named.push((*version, call, Mention::Reads(Some(value)))),
                 Cas(expected, ..) => named.push((*expected, call, Mention::Replaces)),
-                Write(..) | Mismatch(_) => {}
+                Write(..) | Mismatch(_) | Swap(..) | Differs(_) => {}
             }
             named.extend(made.map(|(made, value)| (made, call, Mention::Writes(value))));
         }

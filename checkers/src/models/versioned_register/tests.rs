@@ -68,8 +68,49 @@ fn versioned_register_histories() {
             ("cas [0 a] -> ? @0 ?; 1 read nil -> [4 a] @1 2", Valid),
             ("cas [3 a] -> ? @0 ?; 1 read nil -> [4 a] @1 2", Invalid),
             ("write a -> x; read nil -> [1 a]", Invalid),
+            // `cas-value` compares values.
+            (
+                "write a -> 3; cas-value [a b] -> 5; read nil -> [5 b]",
+                Valid,
+            ),
+            ("write a -> 3; cas-value [c b] -> 5", Invalid),
+            ("write a -> 3; cas-value [a b] -> 2", Invalid),
+            ("write a -> 3; cas-value [a b] -> false", Invalid),
         ],
     );
+}
+
+#[test]
+fn histories_that_compare_values_agree_with_the_oracle() {
+    let (mut chance, mut counts) = (chance(3), [0; 2]);
+    for _ in 0..2_000 {
+        let operations = (0..2 + chance.below(4)).map(|at| {
+            let [old, new] = [(); 2].map(|()| ["a", "b"][chance.below(2) as usize]);
+            let (version, end) = (1 + at + chance.below(2), 20 * at + 1 + 20 * chance.below(3));
+            let call = match chance.below(if at == 0 { 2 } else { 7 }) {
+                0 => format!("write {new} -> {version}"),
+                1 => return format!("{at} write {new} -> ? @{} ?", 20 * at),
+                2 => return format!("{at} cas-value [{old} {new}] -> ? @{} ?", 20 * at),
+                3 => format!("cas-value [{old} {new}] -> {version}"),
+                4 => format!("cas-value [{old} {new}] -> {}", chance.chance(1, 2)),
+                5 => format!("cas [{at} {new}] -> {version}"),
+                _ => format!("read nil -> [{} {old}]", version - 1),
+            };
+            format!("{at} {call} @{} {}", 20 * at, end + at)
+        });
+        let row = Vec::from_iter(operations).join("; ");
+        let (model, history) = (register(), history_of(&row));
+        let intervals = normalise::parts(&model, &history.operations()).unwrap()[0].intervals();
+        let is_valid =
+            compare(&model, &intervals, Some(Monitored::Linearizable)) == Comparison::Linearizable;
+        counts[usize::from(is_valid)] += 1;
+        let verdict = if is_valid { Valid } else { Invalid };
+        judge_rows(
+            &ModelOptions::new(ModelKind::VersionedRegister),
+            &[(&row, verdict)],
+        );
+    }
+    assert!(counts.iter().all(|count| *count > 300), "{counts:?}");
 }
 
 #[test]
@@ -153,7 +194,7 @@ fn malformed_input_is_refused() {
         (
             "append a -> 1",
             "operation 0 has an operation \"append\", but the model versioned-register expects \
-             read (get), write (put) or cas",
+             read (get), write (put), cas or cas-value",
         ),
     ];
     for (row, expected) in rows {
@@ -203,7 +244,10 @@ fn cut(intervals: &[Interval<VersionedOp>], end: u64) -> Vec<Interval<VersionedO
             let ends = interval.ends.filter(|ends| *ends < end);
             let op = match (&interval.op, ends) {
                 (op, Some(_)) => op.clone(),
-                (VersionedOp::Read(..), None) => return None,
+                (VersionedOp::Read(..) | VersionedOp::Differs(_), None) => return None,
+                (VersionedOp::Swap(old, value, _), None) => {
+                    VersionedOp::Swap(old.clone(), value.clone(), None)
+                }
                 (VersionedOp::Mismatch(version), None) => {
                     VersionedOp::Cas(*version, Value::Int(0), None)
                 }
