@@ -5,6 +5,7 @@ mod balances;
 mod choice;
 mod dialects;
 mod example;
+mod failed_cas;
 mod guesses;
 mod initial;
 pub(crate) mod input;
@@ -17,13 +18,17 @@ pub(crate) mod records;
 mod rows;
 mod settings;
 pub(crate) mod store;
+mod stored;
 
+use std::borrow::Cow;
+use std::collections::BTreeSet;
 use std::mem::take;
 
 use basics::{Error, Result};
 use checkers::results::{Check, Report};
 use checkers::{Cancel, Limits, Verdict};
-use histories::{Format, History, Parts, Tuples};
+use histories::records::Input;
+use histories::{History, Parts, Tuples};
 
 use crate::judge::judgement::{Judged, judge};
 use crate::judge::parts;
@@ -33,11 +38,13 @@ use crate::report::text;
 use choice::Choice;
 use input::{Form, Source, history_file};
 use options::{CheckOptions, KeysArg, NilReadsArg};
+use readings::{Change, Reading};
 
 const BY_LINE: &str = "the file has no indexes, so operations are named by their lines";
-const FROM_ZERO: &str =
-    "the history is invalid whether registers start as nil or as 0, and is explained from 0";
 const TORN: &str = "the last line is torn and left out, as after a sudden end of the run";
+
+/// Another reading gets this much time, and ten times as much as the first has taken.
+const READING_MS: u64 = 10_000;
 
 /// A recorded history with its verdict.
 #[derive(Debug)]
@@ -90,9 +97,6 @@ type Left<'a> = &'a dyn Fn(Limits) -> Limits;
 impl Source<'_> {
     /// Judges the history, in parts if it is long.
     pub(crate) fn check(&self, left: Left<'_>, cancel: &Cancel) -> Result<Checked> {
-        if let Some(command) = &self.options.model_program {
-            return self.check_by_program(command, left, cancel);
-        }
         match self.check_in_parts(left, cancel)? {
             Some(checked) => Ok(checked),
             None => self.check_whole(Numbers::AsInFile, left, cancel),
@@ -101,11 +105,19 @@ impl Source<'_> {
 
     /// Reads the whole history, and adapts it to the criteria that it chooses.
     pub(crate) fn prepare(&self, numbers: Numbers) -> Result<(History, Choice)> {
-        let (mut history, form) = self.read()?;
-        let origin = history.origin();
-        let is_by_line = numbers == Numbers::AsInFile && history.number_as_in_file();
+        self.prepare_from(&records::open(self)?, numbers)
+    }
+
+    fn prepare_from(&self, inputs: &[Input], numbers: Numbers) -> Result<(History, Choice)> {
+        let (mut history, form) = self.read_from(inputs)?;
+        let (origin, program) = (history.origin(), self.options.model_program.as_deref());
+        let is_by_line =
+            numbers == Numbers::AsInFile && program.is_none() && history.number_as_in_file();
         let reading = example::describe(&history, form.format);
-        let mut choice = choice::resolve(self, &mut history, form)?;
+        let mut choice = match program {
+            Some(command) => program::choose(command, &history, form)?,
+            None => choice::resolve(self, &mut history, form)?,
+        };
         choice.notes.extend(reading);
         records::require(&history, origin.as_deref(), &choice.criteria)
             .map_err(|why| why.within(self.file.display()))?;
@@ -123,64 +135,91 @@ impl Source<'_> {
         left: Left<'_>,
         cancel: &Cancel,
     ) -> Result<Checked> {
-        let options = self.options;
-        let (history, mut choice) = self.prepare(numbers)?;
+        let (options, inputs) = (self.options, records::open(self)?);
+        let (mut history, mut choice) = self.prepare_from(&inputs, numbers)?;
         let (mut criteria, mut notes) = (choice.criteria.clone(), take(&mut choice.notes));
         // A violation must not be announced while another reading may excuse it.
-        let has_guesses = choice
-            .origin
-            .iter()
-            .any(|origin| !origin.guesses.is_empty());
-        let unheard = (has_guesses || !choice.readings.is_empty()).then(Cancel::new);
-        let cancel = unheard.as_ref().unwrap_or(cancel);
+        let unheard = Cancel::new();
+        let is_open = guesses::may_excuse(&choice) || !choice.readings.is_empty();
         let limits = left(Limits {
             all: options.all,
             ..options.limits.limits()
         });
-        let mut judged = judge(&history, &criteria, &limits, cancel).map_err(|error| {
+        let judged = judge(
+            &history,
+            &criteria,
+            &limits,
+            if is_open { &unheard } else { cancel },
+        );
+        let mut judged = judged.map_err(|error| {
+            // A program's failure is no fault of the file.
+            if criteria.program.is_some() {
+                return error;
+            }
             let error = Error::usage(self.file.display()).with_source(error);
             match non_integer_hint(&history, &criteria).filter(|_| !options.numbers_by_value) {
                 Some(hint) => error.with_hint(hint),
                 None => error,
             }
         })?;
-        if let Some(reading) = readings::from_zero(&judged.report, &choice.readings)
-            && let Ok(other) = judge(&history, &reading.criteria, &left(limits), cancel)
-            && other.report.verdict == Verdict::Invalid
+        let time_ms = READING_MS + 10 * judged.elapsed_ms;
+        let judge_other = |history: &History, criteria: &Criteria| {
+            let left = left(limits);
+            let time_ms = left.time_ms.min(time_ms);
+            judge(history, criteria, &Limits { time_ms, ..left }, &unheard).ok()
+        };
+        // A read of the initial value is no part of a violation that remains if that value is granted.
+        let is_lone_read = judged
+            .report
+            .counterexample
+            .as_ref()
+            .is_some_and(|it| it.core.len() == 1);
+        if let Some(start) = guesses::initial_values(&history, &choice, &judged.report).first()
+            && is_lone_read
+            && let Some((reread, others)) =
+                self.under(&[start], (&inputs, numbers), (&history, &criteria))
+            && let Some(other) =
+                judge_other(&reread, &others).filter(|it| it.report.verdict == Verdict::Invalid)
         {
-            notes.push(FROM_ZERO.to_owned());
-            (judged, criteria) = (other, reading.criteria.clone());
+            notes.push(format!(
+                "the history is also invalid {}, and is explained so",
+                start.condition
+            ));
+            (history, judged, criteria) = (reread.into_owned(), other, others);
+            choice.criteria = criteria.clone();
         }
         let report = &mut judged.report;
-        if choice.had_tuples {
+        if choice.form.tuples == Tuples::Surely {
             notes.extend(arguments::without_key(&history, &arguments::REMOVALS));
             require_keyed_reads(options, &history, report);
         }
-        if let Some(origin) = &choice.origin {
-            notes.extend(records::details(origin, &history, report));
-            guesses::review(report, &history, origin, &criteria, |other| {
-                Some(
-                    judge(other, &criteria, &left(limits), cancel)
-                        .ok()?
-                        .report
-                        .verdict,
-                )
+        notes.extend(
+            choice
+                .origin
+                .iter()
+                .flat_map(|it| records::details(it, &history, report)),
+        );
+        // A violation stands if the test's own checker has found one too.
+        if report.verdict != Verdict::Invalid
+            || choice.test.as_ref().and_then(|it| it.passed) != Some(false)
+        {
+            let mut others = guesses::open(&history, &choice, options, report);
+            others.append(&mut choice.readings);
+            readings::compare(report, &others, |trial| {
+                let (history, criteria) =
+                    self.under(trial, (&inputs, numbers), (&history, &criteria))?;
+                Some(judge_other(&history, &criteria)?.report.verdict)
             });
         }
-        if !options.numbers_by_value {
-            note_number_format(&history, &criteria, report);
-        }
-        let verdict_by = |other: &Criteria| {
-            let judged = judge(&history, other, &left(limits), cancel).ok()?;
-            Some(judged.report.verdict)
-        };
-        notes.extend(readings::review(report, &history, &choice, verdict_by));
+        let verdict_by = |other: &Criteria| Some(judge_other(&history, other)?.report.verdict);
+        notes.extend(stored::review(report, &history, &choice, verdict_by));
         if history.header.run.is_none() && report.verdict == Verdict::Invalid {
             let own = options.workload.as_deref().filter(|_| choice.row.is_none());
-            notes.extend(own.and_then(readings::namesake));
-            notes.extend(
-                initial::hint(&history, &criteria, report).filter(|_| choice.readings.is_empty()),
-            );
+            notes.extend(own.and_then(stored::namesake));
+        }
+        if report.verdict == Verdict::Unknown {
+            let hint = non_integer_hint(&history, &criteria).filter(|_| !options.numbers_by_value);
+            notes.splice(..0, hint.or_else(|| names_hint(&history, report)));
         }
         let is_by_line = choice.is_by_line && report.verdict != Verdict::Valid;
         notes.extend(is_by_line.then(|| BY_LINE.to_owned()));
@@ -192,10 +231,46 @@ impl Source<'_> {
         })
     }
 
+    /// Returns a history and its criteria as these readings have them, unless it cannot be read so.
+    fn under<'h>(
+        &self,
+        readings: &[&Reading],
+        (inputs, numbers): (&[Input], Numbers),
+        (history, criteria): (&'h History, &Criteria),
+    ) -> Option<(Cow<'h, History>, Criteria)> {
+        let (mut history, mut criteria, mut options) =
+            (Cow::Borrowed(history), criteria.clone(), None);
+        for reading in readings {
+            if let Change::Options(change) = &reading.change {
+                change(options.get_or_insert_with(|| self.options.clone()));
+            }
+        }
+        if let Some(options) = &options {
+            let (file, remark) = (self.file, &drop);
+            let (reread, choice) = Source {
+                file,
+                options,
+                remark,
+            }
+            .prepare_from(inputs, numbers)
+            .ok()?;
+            (history, criteria) = (Cow::Owned(reread), choice.criteria);
+        }
+        for reading in readings {
+            match &reading.change {
+                Change::Criteria(change) => change(&mut criteria),
+                Change::History(change) => change(history.to_mut()),
+                Change::Options(_) | Change::Unknowable => {}
+            }
+        }
+        Some((history, criteria))
+    }
+
     /// Judges a long history in parts. Returns `None` if it is short or must be read whole.
     fn check_in_parts(&self, left: Left<'_>, cancel: &Cancel) -> Result<Option<Checked>> {
         let options = self.options;
         let is_changed = options.numbers_by_value
+            || options.model_program.is_some()
             || options.failed_cas.is_some()
             || options.keys == KeysArg::Tuple;
         let is_own = ["auto", "jsonl", "binary"].contains(&options.format.as_str());
@@ -213,18 +288,15 @@ impl Source<'_> {
         let (Some((asked, None)), None) = (asked, self.test(parts.outline())) else {
             return Ok(None);
         };
-        if !asked.is_by_key() || (is_foreign && dialects::may_apply(&asked)) {
+        if !asked.is_by_key() || is_foreign && (dialects::may_apply(&asked) || parts.outline().torn)
+        {
             return Ok(None);
         }
         if parts.outline().torn {
             (self.remark)(TORN.to_owned());
         }
-        let form = Form {
-            format: Format::Jsonl,
-            tuples: Tuples::No,
-            is_respelled: false,
-        };
-        let criteria = choice::resolve(self, &mut parts.outline().clone(), form)?.criteria;
+        let criteria =
+            choice::resolve(self, &mut parts.outline().clone(), Form::default())?.criteria;
         let (history, judged) =
             parts::judge_parts(parts, &criteria, &left(limits), cancel).map_err(Error::usage)?;
         if is_foreign {
@@ -259,30 +331,18 @@ fn qualify(report: &mut Report, notes: Vec<String>) {
     }
 }
 
-/// Adds a note if the verdict may depend on number formats: a value was read in a different format
-/// than it was written, or a numeric check was given strings.
-fn note_number_format(history: &History, criteria: &Criteria, report: &mut Report) {
-    let text = match report.verdict {
-        Verdict::Valid => None,
-        // To a bank, the accounts 1 and "1" are the same.
-        Verdict::Invalid if criteria.is_of_bank() => None,
-        Verdict::Invalid if choice::joins_texts(history, criteria) => None,
-        Verdict::Invalid => history.other_form().map(|(found, written)| {
-            format!(
-                "{found} was found and never written, but {written} was: --numbers-by-value takes them \
-                 for equal"
-            )
-        }),
-        Verdict::Unknown => non_integer_hint(history, criteria),
-    };
-    let verdict = report.verdict;
-    let decides = |check: &&mut Check| check.verdict == verdict;
-    if let Some(text) = text
-        && let Some(check) = report.checks.iter_mut().find(decides)
-    {
-        // A shortened verdict keeps the first details.
-        check.details.insert(0, text);
-    }
+/// Returns a hint if a check has met operations that it does not know.
+fn names_hint(history: &History, report: &Report) -> Option<String> {
+    const NAMED_MAX: usize = 12;
+    let findings = report.checks.iter().filter_map(|it| it.findings.as_ref());
+    let mut counts = findings.flat_map(|it| &it.counts);
+    counts
+        .find(|(name, count)| *name == "strange" && *count > 0 && history.header.run.is_none())?;
+    let names = BTreeSet::from_iter(history.operations().iter().map(|one| one.f));
+    let names = Vec::from_iter(names.into_iter().take(NAMED_MAX)).join(", ");
+    Some(format!(
+        "the operations are named {names}: --op WRITTEN=NAME translates one that the check does not know"
+    ))
 }
 
 /// Returns a hint if a check that sums values meets a number not written as an integer.

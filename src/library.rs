@@ -13,7 +13,7 @@ pub use crate::exit::Exit;
 pub use crate::import::Checked;
 use crate::import::input::Source;
 pub use crate::import::options::CheckOptions;
-pub use crate::import::records::RecordOptions;
+pub use crate::import::records::{RecordOptions, TimeUnit};
 #[doc(inline)]
 pub use crate::interrupt::Interrupt;
 #[doc(inline)]

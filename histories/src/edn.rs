@@ -5,7 +5,6 @@
 //! hexadecimal numbers, regular expressions, metadata and `#:ns{…}` maps. Tags are ignored.
 
 use std::borrow::Cow;
-use std::fmt;
 
 use crate::scanner::{Scanner, SyntaxDeviations, SyntaxError, lookalike};
 use crate::value::Value;
@@ -14,16 +13,9 @@ use crate::value::Value;
 pub const DEPTH_MAX: usize = 64;
 
 /// An EDN syntax error, with its offset and the expected and actual tokens.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{} at byte {}", .0, .0.offset)]
 pub struct EdnError(SyntaxError);
-
-impl fmt::Display for EdnError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} at byte {}", self.0, self.0.offset)
-    }
-}
-
-impl std::error::Error for EdnError {}
 
 /// Parses a single EDN value, such as `{:x 0, :y 0}`. Comments may surround it.
 ///
@@ -65,6 +57,8 @@ pub(crate) struct Marks {
     pub has_set: bool,
     /// `...`, which Clojure prints for the rest of a long collection.
     pub is_abridged: bool,
+    /// Whether it is a keyword, such as `:timed-out`.
+    pub is_keyword: bool,
 }
 
 /// A collection's closing delimiter and its description in error messages.
@@ -342,40 +336,19 @@ impl<'a> Reader<'a> {
     }
 
     fn string(&mut self) -> Result<Value, SyntaxError> {
-        self.scanner.take(b'"');
-        let plain = |byte: u8| byte != b'"' && byte != b'\\';
-        let mut text = Cow::Borrowed(self.scanner.take_while(plain));
-        loop {
-            if self.scanner.take(b'"') {
-                return Ok(Value::from(text.as_ref()));
-            }
-            if !self.scanner.take(b'\\') {
-                return Err(self.error("the closing `\"` of a string"));
-            }
-            let text = text.to_mut();
-            text.push(self.escape()?);
-            text.push_str(self.scanner.take_while(plain));
-        }
-    }
-
-    fn escape(&mut self) -> Result<char, SyntaxError> {
-        let from = self.offset();
-        match self.scanner.peek() {
-            Some(b'0'..=b'7') => {
-                let digits = self.scanner.take_while(|byte| byte.is_ascii_digit());
-                octal(digits).ok_or_else(|| self.scanner.error_at(from, "an octal escape"))
-            }
-            _ => match self.scanner.take_char() {
-                Some(c @ ('"' | '\\')) => Ok(c),
-                Some('b') => Ok('\u{8}'),
-                Some('f') => Ok('\u{c}'),
-                Some('n') => Ok('\n'),
-                Some('r') => Ok('\r'),
-                Some('t') => Ok('\t'),
-                Some('u') => self.scanner.take_unicode_escape(),
-                _ => Err(self.scanner.error_at(from, "an escape that EDN knows")),
+        let text = self.scanner.take_string(
+            |byte| byte != b'"',
+            |scanner| {
+                let from = scanner.offset();
+                match scanner.take_while(|byte| byte.is_ascii_digit()) {
+                    "" => scanner.take_escape("\"\\", "an escape that EDN knows"),
+                    digits => {
+                        octal(digits).ok_or_else(|| scanner.error_at(from, "an octal escape"))
+                    }
+                }
             },
-        }
+        );
+        Ok(Value::from(&*text?))
     }
 
     /// Parses `#"…"` and keeps the pattern verbatim.

@@ -21,11 +21,11 @@ use std::collections::HashMap;
 use carriers::carried;
 pub use carriers::without_colours;
 pub use datum::{Datum, Members};
-pub(crate) use entry::is_zone;
 pub use entry::{Entry, Stamp};
+pub(crate) use entry::{FIELDS_MAX, is_zone};
 use runners::Tests;
 pub(crate) use runners::is_of_runner;
-pub(crate) use template::Templates;
+pub use template::Templates;
 pub use text::Damage;
 
 /// A line that is stored in pieces is put together up to this length.
@@ -39,6 +39,7 @@ pub(crate) const DATE: &str = "date";
 pub(crate) const ZONE: &str = "timezone";
 pub(crate) const WRITER: &str = "writer";
 const PREFIX: &str = "prefix";
+const HEADER: &str = "header";
 /// The name of the time at which a line was collected.
 pub(crate) const COLLECTED: &str = "collected";
 

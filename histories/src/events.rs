@@ -73,10 +73,14 @@ pub struct Events {
     pub(crate) table: Values,
     /// Descriptions of the repairs made while reading the file.
     pub(crate) notes: Vec<String>,
+    /// The fields of the file that were left out.
+    pub(crate) extras: Vec<crate::formats::fields::Extra>,
     /// Whether a client's value was written with an EDN set.
     pub(crate) has_sets: bool,
     /// Whether every value is a pair, and the file lacks the invocations that would tell why.
     pub(crate) may_hide_keys: bool,
+    /// Whether each client has its events in one piece, and only the file gives their order.
+    pub(crate) may_be_joined: bool,
     /// Whether the reader made up the invocations, because the file has none.
     pub(crate) lacks_invocations: bool,
     /// What is known of the files, if they list whole operations.

@@ -64,6 +64,17 @@ impl FaultPhase {
 }
 
 impl Fault {
+    /// Fails for an event that looks like a fault and is none, so that no fault goes unnoticed.
+    pub(crate) fn check(event: &Event) -> Result<(), String> {
+        let has = |name| event.value.get(name).is_some();
+        match event.process == Process::Nemesis && has("id") && has("phase") {
+            true => Fault::try_from(event)
+                .map(drop)
+                .map_err(|error| error.to_string()),
+            false => Ok(()),
+        }
+    }
+
     /// Converts the fault to a nemesis event.
     pub fn to_event(&self, index: u64, time_ns: u64) -> Event {
         let id =

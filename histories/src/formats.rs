@@ -1,16 +1,14 @@
 //! Detects, reads and writes history formats.
 
 pub(crate) mod binary;
-mod blocks;
-pub(crate) mod edn_lines;
-mod elle_json;
 mod error;
-mod fields;
+pub(crate) mod fields;
 mod foreign;
+mod input;
 mod jepsen_log;
 mod joined;
 pub(crate) mod jsonl;
-mod maps;
+pub(crate) mod lines;
 mod parts;
 mod pasted;
 mod plain;
@@ -18,18 +16,12 @@ mod polysi;
 pub mod records;
 mod tail;
 mod threads;
-pub(crate) mod window;
-mod wrapping;
 mod write;
 
-use std::fmt;
-use std::fs::{self, File};
-use std::io::{Cursor, Read};
 use std::path::Path;
 use std::str::FromStr;
 
-use records::{Mapping, standard};
-use window::Window;
+use records::{Input, Mapping};
 
 pub use binary::{CHUNK_EVENTS_MAX, write_binary};
 pub use error::{ReadError, ReadErrorKind};
@@ -48,18 +40,11 @@ pub(crate) const HISTORY_BYTES_MAX: u64 = 4 << 30;
 /// Format detection searches this many lines of a log for an operation.
 const DETECTION_LINES_MAX: usize = 100_000;
 
-/// The size of the file prefix that format detection tries first.
-const PREFIX_BYTES: u64 = 1 << 20;
-
-/// A file up to this size that does not parse is loaded whole, for the second tries that a
-/// short file gets.
-const PASTED_BYTES_MAX: u64 = 64 << 20;
-
 /// A log may start like EDN, with a comment or a prompt. This many lines tell them apart.
 const PREAMBLE_LINES_MAX: usize = 20;
 
 /// A history file format.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, strum::IntoStaticStr)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, strum::IntoStaticStr, strum::Display)]
 #[strum(serialize_all = "kebab-case")]
 pub enum Format {
     /// Whitewater's text format: one JSON object per line, with an optional header.
@@ -123,15 +108,13 @@ impl Format {
         Format::PorcupineKv,
     ];
 
+    fn is_edn(self) -> bool {
+        matches!(self, Format::Edn | Format::PorcupineKv)
+    }
+
     /// Returns the name that `--format` accepts.
     pub fn name(self) -> &'static str {
         self.into()
-    }
-}
-
-impl fmt::Display for Format {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.name())
     }
 }
 
@@ -150,116 +133,11 @@ impl FromStr for Format {
 ///
 /// Fails if the file cannot be read, and in the same cases as [`read`].
 pub fn read_file(path: &Path, format: Option<Format>) -> Result<History, ReadError> {
-    match format {
-        Some(_) => open(path, format).map(|(history, _)| history),
-        None => records::open(&[path], None, &Mapping::default()).map(|(history, _)| history),
-    }
-}
-
-/// Like [`read_file`], but only for a file in a [`Format`], which it also returns.
-///
-/// # Errors
-///
-/// Fails in the same cases as `read_file`.
-pub fn open(path: &Path, format: Option<Format>) -> Result<(History, Format), ReadError> {
-    records::open_as(path, format, &Mapping::default())
-}
-
-/// A file whose beginning has been read. It may be a pipe, which cannot be opened again.
-struct Opened<'a> {
-    path: &'a Path,
-    bytes: Vec<u8>,
-    /// The file, unless `bytes` are all of it.
-    rest: Option<(File, fs::Metadata)>,
-}
-
-fn unreadable(error: std::io::Error) -> ReadError {
-    ReadErrorKind::Unreadable(error).nowhere()
-}
-
-impl<'a> Opened<'a> {
-    fn new(path: &'a Path) -> Result<Self, ReadError> {
-        let mut file = File::open(path).map_err(unreadable)?;
-        let metadata = file.metadata().map_err(unreadable)?;
-        let mut bytes = Vec::new();
-        let mut beginning = (&mut file).take(PREFIX_BYTES);
-        beginning.read_to_end(&mut bytes).map_err(unreadable)?;
-        if metadata.len() > HISTORY_BYTES_MAX && parts::own_encoding(&bytes).is_none() {
-            return Err(ReadErrorKind::TooLong.nowhere());
-        }
-        let rest = (bytes.len() as u64 == PREFIX_BYTES).then_some((file, metadata));
-        Ok(Opened { path, bytes, rest })
-    }
-
-    fn beginning(&self) -> &[u8] {
-        &self.bytes
-    }
-
-    fn all(self) -> Result<Vec<u8>, ReadError> {
-        match self.rest {
-            Some((file, metadata)) => {
-                let room = Vec::with_capacity(metadata.len().min(HISTORY_BYTES_MAX) as usize);
-                all_into(room, Cursor::new(self.bytes).chain(file))
-            }
-            None => Ok(self.bytes),
-        }
-    }
-
-    /// Loads and decodes the file if it is compressed, or not in UTF-8.
-    fn unwrapped(self) -> Result<Self, ReadError> {
-        if !wrapping::is_wrapped(&self.bytes) {
-            return Ok(self);
-        }
-        let (path, rest) = (self.path, None);
-        let bytes = wrapping::unwrap(&self.all()?)?;
-        Ok(Opened { path, bytes, rest })
-    }
-
-    /// Streams the file in blocks if its type and format allow. Otherwise loads it whole.
-    fn read(
-        self,
-        format: Option<Format>,
-        mapping: &Mapping,
-    ) -> Result<(History, Format), ReadError> {
-        let Opened { path, bytes, rest } = self.unwrapped()?;
-        let name = &path.display().to_string();
-        let Some((file, metadata)) = rest else {
-            return read_loaded(name, &bytes, format, mapping);
-        };
-        // A pipe cannot be read again, as mapping its fields may require.
-        let can_stream = metadata.is_file() || standard::mappable(&bytes).is_none();
-        let recognised = format.or_else(|| detect(&bytes).ok());
-        let Some(recognised) = recognised.filter(|_| can_stream) else {
-            return read_loaded(name, &all(bytes.chain(file))?, format, mapping);
-        };
-        let history = match recognised {
-            Format::Jsonl if metadata.is_file() => jsonl::read(file, metadata.len()),
-            Format::Edn if metadata.is_file() => edn_lines::read(file, metadata.len()),
-            format => read_source(bytes.chain(file), metadata.len(), format),
-        };
-        let load = || fs::read(path).map_err(unreadable);
-        match history.map(|history| (history, recognised)) {
-            read if !metadata.is_file() => read,
-            Err(error) if metadata.len() <= PASTED_BYTES_MAX && pasted::may_cause(&error.kind) => {
-                read_loaded(name, &load()?, format, mapping)
-            }
-            read => standard::review(read, (name, &bytes), format, || Ok(load()?.into()), mapping),
-        }
-    }
-}
-
-/// Reads the source to its end. Fails if it exceeds `HISTORY_BYTES_MAX`.
-fn all(source: impl Read) -> Result<Vec<u8>, ReadError> {
-    all_into(Vec::new(), source)
-}
-
-fn all_into(mut bytes: Vec<u8>, source: impl Read) -> Result<Vec<u8>, ReadError> {
-    let mut source = source.take(HISTORY_BYTES_MAX + 1);
-    source.read_to_end(&mut bytes).map_err(unreadable)?;
-    match bytes.len() as u64 > HISTORY_BYTES_MAX {
-        true => Err(ReadErrorKind::TooLong.nowhere()),
-        false => Ok(bytes),
-    }
+    let mapping = Mapping {
+        format,
+        ..Mapping::default()
+    };
+    Ok(records::read(&[Input::open(path, &mapping)?], &mapping)?.0)
 }
 
 /// Reads a history from `bytes`. Detects the format if `format` is `None`. Error messages refer to
@@ -272,83 +150,23 @@ fn all_into(mut bytes: Vec<u8>, source: impl Read) -> Result<Vec<u8>, ReadError>
 /// Fails if the format is not recognised, or if a line is malformed, truncated or inconsistent with
 /// another. The error names the line. [`Format::Jsonl`] allows a truncated last line.
 pub fn read(name: &str, bytes: &[u8], format: Option<Format>) -> Result<History, ReadError> {
-    let mapping = Mapping::default();
-    if let (None, Some(layout)) = (format, records::detect(bytes, &mapping, false)) {
-        return records::read(name, bytes, layout, &mapping);
-    }
-    let read = read_loaded(name, bytes, format, &mapping).map_err(|error| ReadError {
-        file: name.to_owned(),
-        ..error
-    });
-    read.map(|(history, _)| history)
-}
-
-fn read_loaded(
-    name: &str,
-    bytes: &[u8],
-    format: Option<Format>,
-    mapping: &Mapping,
-) -> Result<(History, Format), ReadError> {
-    if wrapping::is_wrapped(bytes) {
-        return read_loaded(name, &wrapping::unwrap(bytes)?, format, mapping);
-    }
-    standard::review(
-        read_bytes(bytes, format),
-        (name, bytes),
-        format,
-        || Ok(bytes.into()),
-        mapping,
+    read_mapped(
+        name,
+        bytes,
+        &Mapping {
+            format,
+            ..Mapping::default()
+        },
     )
 }
 
-/// Reads events with the standard names, if need be as pasted text.
-fn read_bytes(bytes: &[u8], format: Option<Format>) -> Result<(History, Format), ReadError> {
-    let error = match read_text(bytes, format) {
-        Err(error) if pasted::may_cause(&error.kind) => error,
-        read => return read,
-    };
-    match pasted::plain(bytes).map(|text| read_text(text.as_bytes(), format)) {
-        Some(Ok((mut history, format))) if !history.events.is_empty() => {
-            history.events.notes.push(pasted::NOTE.to_owned());
-            Ok((history, format))
-        }
-        // The reader that got further has found the real fault.
-        Some(Err(later)) if later.line > error.line => Err(later),
-        _ => Err(error),
-    }
-}
-
-/// Parses `bytes` without unwrapping them or cleaning up pasted text.
-fn read_text(bytes: &[u8], named: Option<Format>) -> Result<(History, Format), ReadError> {
-    let format = match named {
-        Some(format) => format,
-        None => detect(bytes)?,
-    };
-    let history = match format {
-        Format::Jsonl => jsonl::read(Cursor::new(bytes), bytes.len() as u64),
-        Format::Edn => edn_lines::read(Cursor::new(bytes), bytes.len() as u64),
-        format => read_source(bytes, bytes.len() as u64, format),
-    };
-    match history {
-        // Only the first line was like Porcupine's.
-        Err(_) if named.is_none() && format == Format::PorcupineKv => {
-            read_text(bytes, Some(Format::Edn))
-        }
-        history => Ok((history?, format)),
-    }
-}
-
-/// Reads a history of about `length` bytes, buffering as little as the format allows.
-fn read_source(source: impl Read, length: u64, format: Format) -> Result<History, ReadError> {
-    match format {
-        // The JSON lines reader may need to rewind.
-        Format::Jsonl => read_bytes(&all(source)?, Some(format)).map(|(history, _)| history),
-        Format::Binary => binary::read(source, length),
-        Format::JepsenLog => jepsen_log::read(source),
-        Format::Edn => maps::read_edn(Window::new(source)),
-        Format::ElleJson => elle_json::read(Window::new(source)),
-        Format::PorcupineKv => maps::read_porcupine_kv(source),
-    }
+/// Like [`read`], with all that the user says of the file.
+///
+/// # Errors
+///
+/// As [`records::read`].
+pub fn read_mapped(name: &str, bytes: &[u8], mapping: &Mapping) -> Result<History, ReadError> {
+    Ok(records::read(&[Input::new(name, bytes, None, mapping)?], mapping)?.0)
 }
 
 /// Detects the format from the start of a file.
@@ -357,13 +175,14 @@ fn read_source(source: impl Read, length: u64, format: Format) -> Result<History
 ///
 /// Fails if the file is empty or in no known format.
 pub fn detect(bytes: &[u8]) -> Result<Format, ReadError> {
-    if bytes.starts_with(&binary::MAGIC) {
-        return Ok(Format::Binary);
+    match bytes.starts_with(&binary::MAGIC) {
+        true => Ok(Format::Binary),
+        false => format_of(input::decode(bytes).0.as_bytes()),
     }
-    if wrapping::is_wrapped(bytes) {
-        return detect(&wrapping::unwrap(bytes)?);
-    }
-    let bytes = bytes.strip_prefix(BYTE_ORDER_MARK).unwrap_or(bytes);
+}
+
+/// Detects the format of a text.
+fn format_of(bytes: &[u8]) -> Result<Format, ReadError> {
     let start = after_comments(bytes);
     let (object, element) = (inside(start, b'{'), inside(start, b'['));
     // `jq -s` puts an array into another.
@@ -375,7 +194,7 @@ pub fn detect(bytes: &[u8]) -> Result<Format, ReadError> {
     match start.first() {
         None => Err(ReadErrorKind::Empty.nowhere()),
         Some(b'{') if begins(object, b"\"") => Ok(Format::Jsonl),
-        Some(b'{') if maps::is_porcupine_kv(start) => Ok(Format::PorcupineKv),
+        Some(b'{') if is_porcupine_kv(start) => Ok(Format::PorcupineKv),
         Some(b'(' | b'#' | b';') if jepsen_log::is_log(start, PREAMBLE_LINES_MAX) => {
             Ok(Format::JepsenLog)
         }
@@ -386,12 +205,16 @@ pub fn detect(bytes: &[u8]) -> Result<Format, ReadError> {
         Some(b'[') if begins(element, b"{]#^;") => Ok(Format::Edn),
         Some(_) if jepsen_log::is_log(start, DETECTION_LINES_MAX) => Ok(Format::JepsenLog),
         Some(_) if jepsen_log::is_of_test(start) => Ok(Format::JepsenLog),
-        Some(_) if start.starts_with(b"JEPSEN") => {
-            let what = "is in Jepsen's binary format (hint: name the history.edn beside it)";
-            Err(ReadErrorKind::Malformed(what.to_owned()).nowhere())
-        }
         Some(_) => Err(ReadErrorKind::Unrecognised.nowhere()),
     }
+}
+
+/// Returns true if the first line is an operation of a key-value history.
+fn is_porcupine_kv(text: &[u8]) -> bool {
+    let line = text.split(|byte| *byte == b'\n').next().unwrap_or_default();
+    let first = crate::edn::first_value(&String::from_utf8_lossy(line)).unwrap_or_default();
+    let text_of = |name| first.get(name)?.as_text();
+    matches!(text_of("f"), Some("get" | "put" | "append")) && text_of("key").is_some()
 }
 
 /// Strips a leading `byte` and the whitespace and comments after it.
@@ -408,6 +231,3 @@ fn after_comments(text: &[u8]) -> &[u8] {
     }
     rest
 }
-
-/// Some editors write this at the start of a file.
-const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();

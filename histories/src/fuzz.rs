@@ -3,9 +3,10 @@
 //!
 //! Only built for tests and with the feature `fuzz`.
 
-use crate::formats::{Format, binary, edn_lines, jsonl, read, window, write_binary, write_jsonl};
+use crate::formats::fields::Style;
+use crate::formats::{Format, binary, lines, read, read_mapped, write_binary, write_jsonl};
 use crate::history::History;
-use crate::records::{self, Layout, Mapping};
+use crate::records::{Layout, Mapping};
 
 /// Parses `bytes` in `format` and exercises the resulting history, if any.
 ///
@@ -26,30 +27,13 @@ pub fn survive(format: Format, bytes: &[u8]) {
             Ok(history) => exercise(&history),
             Err(error) => assert!(error.to_string().starts_with("h:"), "{error}"),
         }
-        if format == Format::Jsonl {
-            assert!(
-                jsonl::readers_agree(&bytes),
-                "the plain and the exact reader disagree"
-            );
-        }
-        if format == Format::Edn {
-            assert!(
-                edn_lines::readers_agree(&bytes),
-                "reading lines and reading any shape disagree"
-            );
-        }
-        if format == Format::Binary {
-            assert!(
-                binary::readers_agree(&bytes),
-                "reading on one thread and on two disagree"
-            );
-        }
-        if [Format::Edn, Format::ElleJson].contains(&format) {
-            assert!(
-                window::readers_agree(format, &bytes),
-                "reading in pieces and as a whole disagree"
-            );
-        }
+        let do_readers_agree = match format {
+            Format::Jsonl => lines::readers_agree(&bytes, Style::Json),
+            Format::Edn => lines::readers_agree(&bytes, Style::Edn),
+            Format::Binary => binary::readers_agree(&bytes),
+            _ => true,
+        };
+        assert!(do_readers_agree, "the fast and the exact reader disagree");
         // Format detection must not panic, whatever it returns.
         let _ = crate::formats::detect(&bytes);
     }
@@ -75,8 +59,9 @@ pub fn survive_layout(layout: Layout, bytes: &[u8]) {
         is_whole: true,
         ..Mapping::default()
     };
-    for mapping in [Mapping::default(), lenient, whole] {
-        match records::read("h", bytes, layout, &mapping) {
+    for mut mapping in [Mapping::default(), lenient, whole] {
+        mapping.layout = Some(layout);
+        match read_mapped("h", bytes, &mapping) {
             Ok(history) => exercise(&history),
             Err(error) => assert!(error.to_string().starts_with("h:"), "{error}"),
         }
@@ -125,35 +110,10 @@ mod tests {
     use std::path::Path;
 
     use super::*;
-    use crate::chance::SplitMix64;
+    use crate::chance::Chance;
 
     /// The number of mutations per corpus file.
     const ROUNDS: usize = 800;
-
-    /// Applies a few random edits.
-    fn mutate(bytes: &mut Vec<u8>, rng: &mut SplitMix64) {
-        for _ in 0..=rng.below(3) {
-            let at = rng.below(bytes.len());
-            let end = (at + rng.below(24)).min(bytes.len());
-            match rng.below(7) {
-                0 => bytes.truncate(at),
-                1 => drop(bytes.drain(at..end)),
-                2 => {
-                    let copied = bytes[at..end].to_vec();
-                    let to = rng.below(bytes.len());
-                    drop(bytes.splice(to..to, copied));
-                }
-                3 if at < bytes.len() => bytes[at] ^= 1 << rng.below(8),
-                4 if at < bytes.len() => bytes[at] = [0, 0x7f, 0x80, 0xff][rng.below(4)],
-                5 => bytes.insert(at, b"{}[]()\"\\:,;#\n\t 09-e"[rng.below(19)]),
-                _ => {
-                    let long = b"[({\"9#"[rng.below(6)];
-                    let count = rng.below(3_000);
-                    drop(bytes.splice(at..at, std::iter::repeat_n(long, count)));
-                }
-            }
-        }
-    }
 
     /// Returns the files of a target's corpus.
     fn corpus(name: &str) -> Vec<Vec<u8>> {
@@ -166,10 +126,10 @@ mod tests {
     fn try_mutations(name: &str, survive: impl Fn(&[u8])) {
         for bytes in corpus(name) {
             survive(&bytes);
-            let mut rng = SplitMix64(bytes.len() as u64);
+            let mut rng = Chance::new(bytes.len() as u64);
             for _ in 0..ROUNDS {
                 let mut bytes = bytes.clone();
-                mutate(&mut bytes, &mut rng);
+                rng.mutate(&mut bytes);
                 survive(&bytes);
             }
         }

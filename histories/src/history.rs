@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use crate::events::Events;
+use crate::event::EventType;
+use crate::events::{Events, Packed};
+use crate::operations::CAS;
 use crate::validate::{self, Inconsistency};
 use crate::value::Value;
 
@@ -56,6 +58,38 @@ impl History {
         !self.events.lacks_invocations
     }
 
+    /// Returns whether it may be the logs of several clients, joined without times or indexes.
+    pub fn may_be_joined(&self) -> bool {
+        self.events.may_be_joined
+    }
+
+    /// Moves each event that has the time of the one before to just after that.
+    pub fn break_ties(&mut self) {
+        let times = &mut self.events.times;
+        (1..times.len()).for_each(|at| times[at] = times[at].max(times[at - 1].saturating_add(1)));
+    }
+
+    /// Makes a failure of each `cas` that returned false.
+    pub fn fail_refusals(&mut self) {
+        let (cas, events) = (self.events.symbol(CAS), &mut self.events);
+        for at in 0..events.len() {
+            if (Some(events.fs[at]), events.kinds[at], events.values[at])
+                == (cas, EventType::Ok, Packed::FALSE)
+            {
+                events.kinds[at] = EventType::Fail;
+            }
+        }
+    }
+
+    /// Removes the errors of failed `cas` operations that pass the test, so that [`FailedCas`] applies.
+    pub fn clear_cas_errors(&mut self, mut test: impl FnMut(&str) -> bool) {
+        let (cas, events) = (self.events.symbol(CAS), &mut self.events);
+        events.errors.retain(|&(at, error)| {
+            (Some(events.fs[at as usize]), events.kinds[at as usize]) != (cas, EventType::Fail)
+                || !test(events.symbols.name(error))
+        });
+    }
+
     /// Checks that the history is consistent: indexes and times never go back, every completion has
     /// an invocation with the same name and key, and no process has two operations open.
     ///
@@ -75,7 +109,7 @@ pub struct Header {
 }
 
 /// The run that recorded a history. This is enough to recheck it without other files.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, serde::Serialize)]
 pub struct RunInfo {
     /// The system under test.
     pub system: String,

@@ -7,8 +7,7 @@
 pub(crate) mod rows;
 
 use std::borrow::Cow;
-use std::fmt::{self, Display};
-use std::io::Write;
+use std::fmt;
 
 use serde::de::{self, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -42,104 +41,9 @@ pub(crate) fn parse_member(text: &str) -> Option<(Value, usize)> {
     Some((value, scanner.offset()))
 }
 
-/// Parses exactly one JSON object, calling `member` for each member.
-pub(crate) fn parse_object(text: &str, member: impl FnMut(&str, Value)) -> Result<(), SyntaxError> {
-    let mut scanner = Scanner::new(text);
-    next_object(&mut scanner, member)?;
-    end(&mut scanner)
-}
-
-/// Parses the next JSON object, calling `member` for each member.
-pub(crate) fn next_object(
-    scanner: &mut Scanner<'_>,
-    mut member: impl FnMut(&str, Value),
-) -> Result<(), SyntaxError> {
-    skip_space(scanner);
-    if scanner.peek() != Some(b'{') {
-        return Err(scanner.error("a JSON object, `{`"));
-    }
-    members(scanner, |name, scanner| {
-        value(scanner, 1).map(|value| member(&name, value))
-    })
-}
-
 /// Writes a value, on one line.
-pub(crate) fn write(value: &Value, out: &mut Vec<u8>) {
-    match value {
-        Value::Nil => out.extend_from_slice(b"null"),
-        Value::Bool(true) => out.extend_from_slice(b"true"),
-        Value::Bool(false) => out.extend_from_slice(b"false"),
-        Value::Int(number) => write_number(number, out),
-        Value::Text(text) => write_text(text, out),
-        Value::List(values) => write_list(values.iter(), out, write),
-        Value::Map(entries) => write_map(entries, out),
-    }
-}
-
-/// Writes a number.
-pub(crate) fn write_number(number: impl Display, out: &mut Vec<u8>) {
-    write!(out, "{number}").expect("writing to a Vec cannot fail");
-}
-
-/// Writes a string with its quotes.
-pub(crate) fn write_text(text: &str, out: &mut Vec<u8>) {
-    out.push(b'"');
-    let plain = text.bytes().take_while(|byte| is_plain(*byte)).count();
-    out.extend_from_slice(&text.as_bytes()[..plain]);
-    for byte in text.bytes().skip(plain) {
-        match byte {
-            b'"' => out.extend_from_slice(b"\\\""),
-            b'\\' => out.extend_from_slice(b"\\\\"),
-            b'\n' => out.extend_from_slice(b"\\n"),
-            b'\r' => out.extend_from_slice(b"\\r"),
-            b'\t' => out.extend_from_slice(b"\\t"),
-            0..0x20 => out.extend_from_slice(format!("\\u{byte:04x}").as_bytes()),
-            _ => out.push(byte),
-        }
-    }
-    out.push(b'"');
-}
-
-/// Writes `[…]`.
-pub(crate) fn write_list<T>(
-    items: impl Iterator<Item = T>,
-    out: &mut Vec<u8>,
-    write_item: impl Fn(T, &mut Vec<u8>),
-) {
-    out.push(b'[');
-    for (i, item) in items.enumerate() {
-        if i > 0 {
-            out.push(b',');
-        }
-        write_item(item, out);
-    }
-    out.push(b']');
-}
-
-fn write_map(entries: &[(Value, Value)], out: &mut Vec<u8>) {
-    match names(entries) {
-        Some(names) => {
-            out.push(b'{');
-            for (i, (name, (_, value))) in names.into_iter().zip(entries).enumerate() {
-                if i > 0 {
-                    out.push(b',');
-                }
-                write_text(name, out);
-                out.push(b':');
-                write(value, out);
-            }
-            out.push(b'}');
-        }
-        None => {
-            out.push(b'{');
-            write_text(MAP, out);
-            out.push(b':');
-            write_list(entries.iter(), out, |(key, value), out| {
-                write_list([key, value].into_iter(), out, write);
-            });
-            out.push(b'}');
-        }
-    }
+pub(crate) fn write(value: &(impl Serialize + ?Sized), out: &mut Vec<u8>) {
+    serde_json::to_writer(out, value).expect("every value has a form in JSON");
 }
 
 /// Returns the keys, if all are text and the first is not [`MAP`].
@@ -386,43 +290,10 @@ fn members(
     }
 }
 
-fn is_plain(byte: u8) -> bool {
-    byte != b'"' && byte != b'\\' && byte >= 0x20
-}
-
 #[inline(always)]
 fn string<'a>(scanner: &mut Scanner<'a>) -> Result<Cow<'a, str>, SyntaxError> {
-    scanner.take(b'"');
-    let text = scanner.take_while(is_plain);
-    match scanner.take(b'"') {
-        true => Ok(text.into()),
-        false => rest_of_string(scanner, text.to_owned()).map(Cow::Owned),
-    }
-}
-
-fn rest_of_string(scanner: &mut Scanner<'_>, mut text: String) -> Result<String, SyntaxError> {
-    while !scanner.take(b'"') {
-        if !scanner.take(b'\\') {
-            return Err(scanner.error("the closing `\"` of a string"));
-        }
-        text.push(escape(scanner)?);
-        text.push_str(scanner.take_while(is_plain));
-    }
-    Ok(text)
-}
-
-fn escape(scanner: &mut Scanner<'_>) -> Result<char, SyntaxError> {
-    let from = scanner.offset();
-    match scanner.take_char() {
-        Some(c @ ('"' | '\\' | '/')) => Ok(c),
-        Some('b') => Ok('\u{8}'),
-        Some('f') => Ok('\u{c}'),
-        Some('n') => Ok('\n'),
-        Some('r') => Ok('\r'),
-        Some('t') => Ok('\t'),
-        Some('u') => scanner.take_unicode_escape(),
-        _ => Err(scanner.error_at(from, "an escape that JSON knows")),
-    }
+    let escape = |it: &mut Scanner<'_>| it.take_escape("\"\\/", "an escape that JSON knows");
+    scanner.take_string(|byte| byte != b'"' && byte >= 0x20, escape)
 }
 
 fn end(scanner: &mut Scanner<'_>) -> Result<(), SyntaxError> {

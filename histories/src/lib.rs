@@ -50,7 +50,7 @@ pub use events::{Events, Iter, List, Packed, Symbol};
 pub use fault::{Fault, FaultPhase};
 pub use formats::{
     CHUNK_EVENTS_MAX, CannotExpress, Encoding, Parts, ReadErrorKind, Tail, WriteError, compare,
-    detect, left_out, open, write, write_binary, write_jsonl,
+    detect, left_out, read_mapped, write, write_binary, write_jsonl,
 };
 pub use history::{FailedCas, Header, RunInfo};
 pub use kafka::{REBALANCE_LOG, SEEK_TO_BEGINNING};

@@ -11,25 +11,28 @@ const PATTERNS_MAX: usize = 256;
 pub(crate) const LINE_BYTES_MAX: usize = 1_000;
 
 /// What may stand in a hole. A shape is a text with one `0` for each run of digits.
-#[derive(PartialEq)]
+#[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Hole {
     /// Letters, digits and `_-./`.
     Word,
-    /// A whole number above zero.
-    Positive,
+    /// What stands between quotes, if it has no escapes and no fields.
+    Quoted,
+    /// At least eight hexadecimal digits and hyphens.
+    Id,
     /// A number of JSON with this shape.
     Number(Vec<u8>),
-    /// Any text with this shape.
-    Text(Vec<u8>),
+    /// A date or a time of day with this shape.
+    Time(Vec<u8>),
 }
 
 /// Patterns, each with what its lines mean.
+#[derive(Debug)]
 pub(crate) struct Patterns<T> {
     root: Node,
     pub meanings: Vec<T>,
 }
 
-#[derive(Default)]
+#[derive(Debug, Default)]
 struct Node {
     /// Each hole with the text before it.
     branches: Vec<(String, Hole, Node)>,
@@ -47,16 +50,11 @@ impl<T> Patterns<T> {
         self.meanings.len() == PATTERNS_MAX
     }
 
-    /// Adds a line with holes at these places, which are in order. Returns `None` if two overlap.
-    pub(crate) fn add(
-        &mut self,
-        line: &str,
-        holes: Vec<(Range<usize>, Hole)>,
-        meaning: T,
-    ) -> Option<()> {
+    /// Adds a line with holes at these places, which are in order.
+    pub(crate) fn add(&mut self, line: &str, holes: Vec<(Range<usize>, Hole)>, meaning: T) {
         let (mut node, mut end) = (&mut self.root, 0);
         for (place, hole) in holes {
-            let (before, branches) = (line.get(end..place.start)?, &mut node.branches);
+            let (before, branches) = (&line[end..place.start], &mut node.branches);
             let known = branches
                 .iter()
                 .position(|(text, own, _)| text == before && *own == hole);
@@ -69,32 +67,31 @@ impl<T> Patterns<T> {
         let number = self.meanings.len();
         node.ends.push((line[end..].to_owned(), number));
         self.meanings.push(meaning);
-        Some(())
     }
 
-    /// Returns the number of a pattern that fits, and leaves what its holes hold in `words`.
-    pub(crate) fn find<'l>(&self, line: &'l str, words: &mut Vec<&'l str>) -> Option<usize> {
-        words.clear();
-        self.root.find(line, words)
+    /// Returns the number of a pattern that fits, and leaves the places of its holes in `places`.
+    pub(crate) fn find(&self, line: &str, places: &mut Vec<Range<usize>>) -> Option<usize> {
+        places.clear();
+        self.root.find(line.as_bytes(), 0, places)
     }
 }
 
 impl Node {
-    fn find<'l>(&self, text: &'l str, words: &mut Vec<&'l str>) -> Option<usize> {
+    fn find(&self, line: &[u8], at: usize, places: &mut Vec<Range<usize>>) -> Option<usize> {
         for (before, hole, next) in &self.branches {
-            if begins_with(text.as_bytes(), before.as_bytes())
-                && let Some(length) = hole.length_in(&text.as_bytes()[before.len()..])
+            let start = at + before.len();
+            if begins_with(&line[at..], before.as_bytes())
+                && let Some(length) = hole.length_in(&line[start..])
             {
-                let end = before.len() + length;
-                words.push(text.get(before.len()..end)?);
-                if let Some(number) = next.find(text.get(end..)?, words) {
+                places.push(start..start + length);
+                if let Some(number) = next.find(line, start + length, places) {
                     return Some(number);
                 }
-                words.pop();
+                places.pop();
             }
         }
         let is_rest =
-            |end: &str| end.len() == text.len() && begins_with(text.as_bytes(), end.as_bytes());
+            |end: &str| at + end.len() == line.len() && begins_with(&line[at..], end.as_bytes());
         let end = self.ends.iter().find(|(end, _)| is_rest(end));
         end.map(|(_, number)| *number)
     }
@@ -117,15 +114,28 @@ fn begins_with(text: &[u8], prefix: &[u8]) -> bool {
 impl Hole {
     /// Returns the length of the value with which a text begins.
     #[inline]
-    fn length_in(&self, text: &[u8]) -> Option<usize> {
+    pub(crate) fn length_in(&self, text: &[u8]) -> Option<usize> {
         let digits = |from: usize| text[from..].iter().take_while(|byte| byte.is_ascii_digit());
+        let run = |least: usize, is_in: fn(u8) -> bool| {
+            Some(text.iter().take_while(|byte| is_in(**byte)).count()).filter(|it| *it >= least)
+        };
         let shape = match (self, text.strip_prefix(b"-").unwrap_or(text)) {
-            (Hole::Word, _) => return text.iter().position(|byte| !is_of_word(*byte)),
-            (Hole::Positive, [b'0', ..]) | (Hole::Number(_), [b'0', b'0'..=b'9', ..]) => {
-                return None;
+            (Hole::Word, _) => {
+                return run(1, |it| {
+                    it.is_ascii_alphanumeric() || matches!(it, b'_' | b'-' | b'.' | b'/')
+                });
             }
-            (Hole::Positive, _) => &b"0"[..],
-            (Hole::Number(shape) | Hole::Text(shape), _) => shape,
+            (Hole::Quoted, _) => {
+                return run(1, |it| {
+                    !matches!(
+                        it,
+                        ..b' ' | b'"' | b'\'' | b'\\' | b'{' | b'}' | b'=' | b'&'
+                    )
+                });
+            }
+            (Hole::Id, _) => return run(8, |it| it.is_ascii_hexdigit() || it == b'-'),
+            (Hole::Number(_), [b'0', b'0'..=b'9', ..]) => return None,
+            (Hole::Number(shape) | Hole::Time(shape), _) => shape,
         };
         shape.iter().try_fold(0, |length, mark| {
             let taken = match mark {
@@ -142,10 +152,6 @@ pub(crate) fn shape_of(sample: &str) -> Vec<u8> {
     let mut shape = zeroed.into_bytes();
     shape.dedup_by(|one, other| [*one, *other] == *b"00");
     shape
-}
-
-pub(crate) fn is_of_word(byte: u8) -> bool {
-    byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-' | b'.' | b'/')
 }
 
 /// Returns the lines of a text, each with its ending. Long texts make `split_inclusive` slow.

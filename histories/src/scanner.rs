@@ -1,12 +1,13 @@
 //! The text scanner shared by the JSON and EDN parsers.
 
-use std::fmt;
+use std::borrow::Cow;
 
 /// Error messages quote at most this many characters of an unexpected token.
 const FOUND_CHARS_MAX: usize = 24;
 
 /// A syntax error at a byte offset.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("expected {expected}, found {}", found.as_deref().unwrap_or("the end"))]
 pub(crate) struct SyntaxError {
     /// The offset of the error, or the text's length if it ends too early.
     pub offset: usize,
@@ -23,15 +24,6 @@ impl SyntaxError {
     }
 }
 
-impl fmt::Display for SyntaxError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match &self.found {
-            Some(found) => write!(f, "expected {}, found {found}", self.expected),
-            None => write!(f, "expected {}, found the end", self.expected),
-        }
-    }
-}
-
 /// Unambiguous syntax deviations that lenient parsing accepts.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct SyntaxDeviations {
@@ -42,14 +34,6 @@ pub(crate) struct SyntaxDeviations {
 }
 
 impl SyntaxDeviations {
-    /// Returns the union of both sets of deviations.
-    pub(crate) fn and(self, other: Self) -> Self {
-        SyntaxDeviations {
-            trailing_comma: self.trailing_comma || other.trailing_comma,
-            comment: self.comment || other.comment,
-        }
-    }
-
     /// Returns a note for each deviation seen.
     pub(crate) fn notes(self) -> impl Iterator<Item = String> {
         let notes = [
@@ -192,8 +176,47 @@ impl<'a> Scanner<'a> {
         self.text.get(from..to).unwrap_or_default()
     }
 
+    /// Parses a string in double quotes. `escape` parses what follows a backslash.
+    #[inline(always)]
+    pub(crate) fn take_string(
+        &mut self,
+        may_be_in: impl Fn(u8) -> bool,
+        escape: impl Fn(&mut Self) -> Result<char, SyntaxError>,
+    ) -> Result<Cow<'a, str>, SyntaxError> {
+        let is_plain = |byte| byte != b'\\' && may_be_in(byte);
+        self.take(b'"');
+        let mut text = Cow::Borrowed(self.take_while(is_plain));
+        while !self.take(b'"') {
+            if !self.take(b'\\') {
+                return Err(self.error("the closing `\"` of a string"));
+            }
+            text.to_mut().push(escape(self)?);
+            text.to_mut().push_str(self.take_while(is_plain));
+        }
+        Ok(text)
+    }
+
+    /// Parses an escape such as `n` or `u00e9`. The `literals` stand for themselves.
+    pub(crate) fn take_escape(
+        &mut self,
+        literals: &str,
+        expected: &str,
+    ) -> Result<char, SyntaxError> {
+        let from = self.at;
+        match self.take_char() {
+            Some('b') => Ok('\u{8}'),
+            Some('f') => Ok('\u{c}'),
+            Some('n') => Ok('\n'),
+            Some('r') => Ok('\r'),
+            Some('t') => Ok('\t'),
+            Some('u') => self.take_unicode_escape(),
+            Some(literal) if literals.contains(literal) => Ok(literal),
+            _ => Err(self.error_at(from, expected)),
+        }
+    }
+
     /// Parses the four hex digits after `\u`. After a high surrogate, also parses the low one.
-    pub(crate) fn take_unicode_escape(&mut self) -> Result<char, SyntaxError> {
+    fn take_unicode_escape(&mut self) -> Result<char, SyntaxError> {
         let from = self.at;
         let first = self.take_hex4()?;
         let code = if (0xd800..0xdc00).contains(&first) {

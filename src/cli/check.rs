@@ -18,7 +18,7 @@ use super::{complain, print, print_json, print_verdict, remark, undecided};
 use crate::exit::Exit;
 use crate::import::input::Source;
 use crate::import::options::CheckOptions;
-use crate::import::{Checked, Numbers};
+use crate::import::{Checked, Numbers, store};
 use crate::judge::certificates::{self, WriteError};
 use crate::judge::violations::{self, Violations};
 use crate::options::OutputArgs;
@@ -27,6 +27,7 @@ use crate::plan::format::Plan;
 use crate::report::json::Document;
 use crate::report::{html, progress};
 use crate::store::output::{Output, Outputs};
+use crate::terminal::one_line;
 use crate::units::amount;
 
 /// `check`.
@@ -65,6 +66,22 @@ pub(crate) fn check(args: &CheckArgs) -> Result<Exit> {
     {
         return Err(Error::usage("certificates are only for built-in models")
             .with_hint("leave out --certificate and --verify, or use --model"));
+    }
+    let has_one_output = args.output.json || args.report.is_some() || args.certificate.is_some();
+    if let tests @ [_, _, ..] = &store::tests_in(&args.file)[..]
+        && !has_one_output
+        && args.verify.is_none()
+    {
+        let exits = tests.iter().map(|file| {
+            print(&format!("== {}\n", one_line(&file.display().to_string())));
+            let file = file.clone();
+            check(&CheckArgs {
+                file,
+                ..args.clone()
+            })
+            .unwrap_or_else(complain)
+        });
+        return Ok(exits.fold(Exit::Valid, Exit::worse));
     }
     let source = Source {
         file: &args.file,

@@ -6,16 +6,16 @@ use std::str::FromStr;
 use basics::{Error, Named, Result};
 use checkers::NilReads;
 use checkers::analyses::{Analysis, Consistency};
-use checkers::models::{ModelKind, ModelOptions};
+use checkers::models::{ModelKind, ModelOptions, Object};
 use histories::{Format, History, Outcome, Tuples, Value};
 use workloads::Workload;
 use workloads::foreign::{self, Habit, Row};
 
 use super::input::{Form, Source, suggest};
 use super::options::{CheckOptions, NilReadsArg};
-use super::readings::{self, Reading};
+use super::readings::Reading;
 use super::store::Test;
-use super::{arguments, balances, dialects, initial, records, rows, settings};
+use super::{arguments, balances, dialects, initial, records, rows, settings, stored};
 use crate::notes::{Note, setup};
 use crate::plan::criteria::Criteria;
 
@@ -40,7 +40,7 @@ pub(crate) struct Choice {
     /// Whether the store chose it, and not the user.
     pub is_stores: bool,
     pub readings: Vec<Reading>,
-    pub had_tuples: bool,
+    pub form: Form,
     /// Whether operations are named by their lines.
     pub is_by_line: bool,
     pub origin: Option<std::sync::Arc<histories::records::Origin>>,
@@ -49,7 +49,10 @@ pub(crate) struct Choice {
 /// Chooses the criteria, and adapts the history to them.
 pub(crate) fn resolve(source: &Source<'_>, history: &mut History, form: Form) -> Result<Choice> {
     let (file, options, test) = (source.file.display(), source.options, source.test(history));
-    let (mut rows, mut notes) = (Vec::new(), Vec::new());
+    let (mut rows, mut notes) = (
+        Vec::new(),
+        Vec::from_iter(dialects::name_final_reads(history)),
+    );
     let (mut criteria, row) = match (asked(options, history)?, &test) {
         (Some(asked), _) => asked,
         (None, None) => return Err(unsaid(source, history)),
@@ -91,7 +94,6 @@ pub(crate) fn resolve(source: &Source<'_>, history: &mut History, form: Form) ->
             "leave out --numbers-by-value; to the model kv, 17 and \"17\" are equal anyway",
         ));
     }
-    let is_sequential = !history.has_invocations();
     if history.header.run.is_none() {
         arguments::require(history, &criteria).map_err(|why| why.within(&file))?;
         // Which reads are final is a fact of the store, also if the user names the check.
@@ -110,7 +112,14 @@ pub(crate) fn resolve(source: &Source<'_>, history: &mut History, form: Form) ->
         notes.push("each drain is checked as the dequeues it stands for".to_owned());
     }
     if matches!(options.nil_reads, NilReadsArg::Any) && !criteria.analyses.is_empty() {
-        notes.push("--nil-reads applies only to a model, not to the checks".to_owned());
+        let has_use = criteria.is_of(Object::Counter) || form.tuples == Tuples::Surely;
+        if criteria.model.is_none() && !has_use {
+            return Err(
+                Error::usage("--nil-reads does nothing without a model").with_hint("leave it out")
+            );
+        }
+        let note = "--nil-reads applies only to a model, not to the checks";
+        notes.extend((!has_use).then(|| note.to_owned()));
     }
     if let Some(model) = &mut criteria.model {
         model.initial = criteria.initial.clone();
@@ -144,14 +153,14 @@ pub(crate) fn resolve(source: &Source<'_>, history: &mut History, form: Form) ->
         if let (Some(_), Ok(wanted)) = (row, test.option("availability").concat().parse()) {
             setup::Availability { wanted }.append_to(history);
         }
-        readings = readings::open(&rows, test, &criteria, is_promised);
+        readings = stored::open(&rows, test, &criteria, is_promised);
     }
     for note in &notes {
         (source.remark)(format!("{file}: {note}"));
     }
     // The reader has printed these.
     notes.extend((form.tuples == Tuples::Perhaps).then(|| PAIRS.to_owned()));
-    notes.extend(is_sequential.then(|| SEQUENTIAL.to_owned()));
+    notes.extend((!form.has_invocations).then(|| SEQUENTIAL.to_owned()));
     Ok(Choice {
         criteria,
         notes,
@@ -159,7 +168,7 @@ pub(crate) fn resolve(source: &Source<'_>, history: &mut History, form: Form) ->
         is_stores: !rows.is_empty(),
         readings,
         test,
-        had_tuples: form.tuples == Tuples::Surely,
+        form,
         ..Choice::default()
     })
 }

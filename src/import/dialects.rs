@@ -64,6 +64,7 @@ pub(crate) fn adapt(
     if criteria.is_of(Object::Counter) && observes_nil && has_nil_reads(history) {
         changes.push((zero_missing_counters, "a counter that is read as nil is 0"));
     }
+    changes.extend(shown_by_first(history, criteria));
     if changes.is_empty() && !criteria.has_check_of(Object::Set) {
         return Ok(notes);
     }
@@ -120,6 +121,106 @@ fn changes(criteria: &Criteria, habit: Option<Habit>, had_tuples: bool, may_have
     ];
     let rows = rows.into_iter().filter(|(applies, ..)| *applies);
     rows.map(|(_, change, note)| (change, note)).collect()
+}
+
+/// Returns the change for a convention that the first acknowledged operation shows.
+fn shown_by_first(history: &History, criteria: &Criteria) -> Option<(Change, &'static str)> {
+    let is_versioned = criteria.has_model(ModelKind::VersionedRegister);
+    (is_versioned || history.events.symbol("acquire").is_some()).then_some(())?;
+    let first = history
+        .operations()
+        .iter()
+        .find(|one| one.outcome == Outcome::Ok && (is_versioned || &*one.f == "acquire"))?;
+    match is_versioned {
+        true => is_unversioned(&first.input).then_some((
+            unpair_versions,
+            "every value is [version value], and a cas compares values",
+        )),
+        false => late_owner(&first).map(|_| {
+            (
+                name_owners as Change,
+                "the owner of a lock is the one that its client's answers name",
+            )
+        }),
+    }
+}
+
+fn is_unversioned(value: &Value) -> bool {
+    matches!(value.as_list(), Some([Value::Nil, _]))
+}
+
+/// Jepsen's test of etcd invokes with `[nil value]`, and fills in the version that the server gives.
+fn unpair_versions(operations: &mut [Operation]) -> usize {
+    if !operations.iter().all(|one| is_unversioned(&one.input)) {
+        return 0;
+    }
+    for one in operations.iter_mut() {
+        let part = |value: &Value, at: usize| value.as_list()?.get(at).cloned();
+        let (version, is_read) = (part(&one.output, 0), READS.contains(&&*one.f));
+        one.input = part(&one.input, 1).filter(|_| !is_read).unwrap_or_default();
+        match version {
+            Some(Value::Nil) if is_read && part(&one.output, 1) != Some(Value::Nil) => {}
+            Some(version) if !is_read || version.is_nil() => one.output = version,
+            _ => {}
+        }
+        if &*one.f == "cas" {
+            one.f = "cas-value".into();
+        }
+    }
+    operations.len()
+}
+
+/// Returns the owner that an answer names, if the argument is nothing or only the ID of the request.
+fn late_owner(operation: &Operation) -> Option<&Value> {
+    let Value::Map(members) = &operation.output else {
+        return None;
+    };
+    let owner = operation
+        .output
+        .get("client")
+        .or(operation.output.get("owner"))?;
+    let is_id =
+        operation.input != *owner && members.iter().any(|(_, value)| *value == operation.input);
+    (operation.input.is_nil() || is_id).then_some(owner)
+}
+
+/// A process keeps its client, so an operation without an answer has the owner of its others.
+fn name_owners(operations: &mut [Operation]) -> usize {
+    let mut owners = HashMap::new();
+    for one in operations.iter().rev() {
+        owners.extend(late_owner(one).map(|owner| (one.process, owner.clone())));
+    }
+    let mut count = 0;
+    for one in operations
+        .iter_mut()
+        .filter(|one| matches!(&*one.f, "acquire" | "release"))
+    {
+        owners.extend(late_owner(one).map(|owner| (one.process, owner.clone())));
+        one.input = owners.get(&one.process).cloned().unwrap_or_default();
+        count += 1;
+    }
+    count
+}
+
+/// Reads `final-read` as a read that is marked as final, and returns a note if there is one.
+pub(crate) fn name_final_reads(history: &mut History) -> Option<String> {
+    let name = ["final-read", "read-final"]
+        .into_iter()
+        .find(|f| history.events.symbol(f).is_some())?;
+    let (mut operations, mut finals) = (
+        history.operations().to_vec(),
+        HashSet::from_iter(history.operations().finals()),
+    );
+    operations
+        .iter()
+        .find(|one| &*one.f == name && history.header.run.is_none())?;
+    for one in operations.iter_mut().filter(|one| &*one.f == name) {
+        one.f = "read".into();
+        finals.insert(one.invoked.index);
+    }
+    history.replace_operations(&operations);
+    history.mark_finals(&finals);
+    Some(format!("each {name} is a final read"))
 }
 
 /// Refuses a history whose values are in a field of another name.

@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 
 use basics::{Error, Result};
-use checkers::Pattern;
+use checkers::analyses::Analysis;
 use checkers::models::ModelKind;
-use checkers::results::Report;
-use histories::{EventType, History, Value};
+use histories::{EventType, History, Operation, Value};
+use workloads::foreign::Habit;
 
+use super::choice::Choice;
 use super::example::brief;
 use super::options::CheckOptions;
 use crate::plan::criteria::Criteria;
@@ -47,15 +48,59 @@ pub(crate) fn apply(
     Ok(note)
 }
 
-/// Suggests a start from 0 if a violation may only be a read of that.
-pub(crate) fn hint(history: &History, criteria: &Criteria, report: &Report) -> Option<String> {
-    let is_unwritten_zero = report.counterexample.as_ref().is_some_and(|found| {
-        let culprit = found.core.get(found.culprit);
-        found.pattern == Some(Pattern::OutOfNowhere)
-            && culprit.is_some_and(|read| read.operation.output == Value::Int(0))
+/// Returns the other initial values that may excuse a violation among the operations of `core`.
+pub(crate) fn plausible(history: &History, choice: &Choice, core: &[&Operation]) -> Vec<Value> {
+    let (events, criteria) = (&history.events, &choice.criteria);
+    let is_given = criteria.initial.is_some()
+        || criteria
+            .model
+            .as_ref()
+            .is_some_and(|it| it.initial.is_some());
+    if is_given
+        || choice
+            .row
+            .is_some_and(|row| row.habit != Some(Habit::OwnStart))
+    {
+        return Vec::new();
+    }
+    let is_by_key = criteria.has_model(ModelKind::MultiRegister);
+    let has_steps = is_by_key || criteria.analyses.contains(&Analysis::RwRegister);
+    let has_registers = [ModelKind::Register, ModelKind::CasRegister, ModelKind::Kv]
+        .map(|it| criteria.has_model(it));
+    let steps = || {
+        let lists = events
+            .values()
+            .iter()
+            .filter_map(|value| events.list(*value));
+        let steps = lists
+            .flat_map(|steps| steps.iter())
+            .filter_map(|step| events.list(step));
+        steps.filter_map(|step| step.get(1).zip(step.get(2)))
+    };
+    let starts = [Value::Int(0), "".into()].into_iter().filter_map(|start| {
+        let expects = |one: &Operation| {
+            &*one.f == "cas" && one.input.as_list().and_then(<[_]>::first) == Some(&start)
+        };
+        let is_seen = match has_steps {
+            true => events
+                .find(&start)
+                .is_some_and(|start| steps().any(|(_, value)| value == start)),
+            false => {
+                has_registers.contains(&true)
+                    && core.iter().any(|one| one.output == start || expects(one))
+            }
+        };
+        let keys = || BTreeSet::from_iter(steps().map(|(key, _)| key)).into_iter();
+        let of_keys = || {
+            Value::Map(
+                keys()
+                    .map(|key| (events.value_of(key), start.clone()))
+                    .collect(),
+            )
+        };
+        is_seen.then(|| if is_by_key { of_keys() } else { start.clone() })
     });
-    (criteria.initial.is_none() && (is_unwritten_zero || zeros(history, criteria).is_some()))
-        .then(|| "nothing had written the 0 that was read: --initial 0 starts from it".to_owned())
+    starts.collect()
 }
 
 /// Parses the value of `--initial`.

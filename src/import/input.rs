@@ -4,11 +4,12 @@ use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
 use basics::{Error, Result, nearest};
+use histories::records::Input;
 use histories::{FailedCas, Format, History, Tuples};
 
-use super::options::{CheckOptions, FailedCasArg, KeysArg};
+use super::options::{CheckOptions, KeysArg};
 use super::store::{self, Test};
-use super::{polls, records};
+use super::{failed_cas, polls, records};
 use crate::notes::Note;
 use crate::plan::model_program::ModelProgram;
 use crate::store::history_in;
@@ -23,13 +24,34 @@ pub(crate) struct Source<'a> {
 }
 
 /// How a history was written.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone)]
 pub(crate) struct Form {
     pub format: Format,
     /// `Surely` if the keys were taken from tuples, and `Perhaps` if that was left in doubt.
     pub tuples: Tuples,
     /// Whether `--numbers-by-value` changed the digits of a value, as from `"007"` to 7.
     pub is_respelled: bool,
+    pub has_invocations: bool,
+    pub may_be_joined: bool,
+    /// Whether the user has said what orders the events.
+    pub is_order_given: bool,
+    /// An error that `--failed-cas observed` takes for a mismatch, although its words do not tell.
+    pub doubtful_error: Option<String>,
+}
+
+/// That of a run's own history.
+impl Default for Form {
+    fn default() -> Self {
+        Form {
+            format: Format::Jsonl,
+            tuples: Tuples::No,
+            is_respelled: false,
+            has_invocations: true,
+            may_be_joined: false,
+            is_order_given: false,
+            doubtful_error: None,
+        }
+    }
 }
 
 impl Source<'_> {
@@ -39,7 +61,13 @@ impl Source<'_> {
     ///
     /// Fails if the history is unreadable or malformed. The message names the file and line.
     pub(crate) fn read(&self) -> Result<(History, Form)> {
-        let (mut history, format) = records::open(self)?;
+        self.read_from(&records::open(self)?)
+    }
+
+    /// Like [`Source::read`], with its files open.
+    pub(super) fn read_from(&self, inputs: &[Input]) -> Result<(History, Form)> {
+        let mapping = records::mapping(self)?;
+        let (mut history, format) = records::read(self, inputs, &mapping)?;
         if history.has_blank_polls()
             && let Some(note) = polls::complete(&mut history, &history_file(self.file)?)
         {
@@ -55,15 +83,12 @@ impl Source<'_> {
                 history.passed_over.join(", ")
             ));
         }
-        match self.options.failed_cas {
-            Some(FailedCasArg::Observed) => history.failed_cas = FailedCas::Observed,
-            Some(FailedCasArg::NoEffect) => history.failed_cas = FailedCas::NoEffect,
-            // A store's files must agree, and Knossos learns nothing from a failure.
-            None if format == Format::JepsenLog && self.test(&history).is_some() => {
-                history.failed_cas = FailedCas::NoEffect;
-            }
-            None => {}
+        // A store's files must agree, and Knossos learns nothing from a failure.
+        if format == Format::JepsenLog && self.test(&history).is_some() {
+            history.failed_cas = FailedCas::NoEffect;
         }
+        let doubtful_error =
+            (self.options.failed_cas).and_then(|it| failed_cas::apply(it, &mut history, &mapping));
         let is_respelled = self.options.numbers_by_value && history.has_unusual_numbers();
         if self.options.numbers_by_value {
             history.unify_numbers();
@@ -73,6 +98,10 @@ impl Source<'_> {
             format,
             tuples,
             is_respelled,
+            has_invocations: history.has_invocations(),
+            may_be_joined: history.may_be_joined(),
+            is_order_given: mapping.settles_order(),
+            doubtful_error,
         };
         Ok((history, form))
     }
@@ -115,7 +144,11 @@ impl Source<'_> {
             KeysArg::Field => return Ok(Tuples::No),
             KeysArg::Tuple => {}
             // Whitewater histories always have a key field instead of tuples.
-            KeysArg::Auto if history.header.run.is_some() => return Ok(Tuples::No),
+            KeysArg::Auto
+                if history.header.run.is_some() || self.options.model_program.is_some() =>
+            {
+                return Ok(Tuples::No);
+            }
             KeysArg::Auto if history.may_hide_keys() => {
                 return Err(Error::usage(format!(
                     "{name}: every value is a list of two, and no invocation shows what it means"
@@ -190,6 +223,15 @@ pub(crate) fn history_file(file: &Path) -> Result<PathBuf> {
             target.display()
         ))
         .with_hint("name the directory that it is in"));
+    }
+    if let tests @ [_, _, ..] = &store::tests_in(file)[..] {
+        let tests = Vec::from_iter(tests.iter().map(|it| basics::shell_word(it.display())));
+        return Err(Error::usage(format!(
+            "{}: is a store with {} tests",
+            file.display(),
+            tests.len()
+        ))
+        .with_hint(format!("name one of {}", tests.join(", "))));
     }
     let ours = Some(history_in(file)).filter(|history| history.exists());
     let found = match file.is_dir() {

@@ -73,6 +73,9 @@ pub struct CheckOptions {
     /// Compare numbers by value, so that 17, 17.0 and "17" are equal
     #[arg(long)]
     pub numbers_by_value: bool,
+    /// Let a violation stand even if it only rests on the difference between 17, 17.0 and "17"
+    #[arg(long, conflicts_with = "numbers_by_value")]
+    pub numbers_as_written: bool,
     /// Treat a stale read as a violation in the set-full check, like Jepsen's `:linearizable?`
     #[arg(long)]
     pub linearizable: bool,
@@ -119,6 +122,7 @@ impl Default for CheckOptions {
             nil_reads: NilReadsArg::Observe,
             failed_cas: None,
             numbers_by_value: false,
+            numbers_as_written: false,
             linearizable: false,
             negative_balances: false,
             lease: None,

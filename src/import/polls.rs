@@ -17,7 +17,7 @@ pub(super) const TEXTS: [&str; 4] = [
 pub(super) fn complete(history: &mut History, file: &Path) -> Option<String> {
     TEXTS.iter().find_map(|name| {
         let text = Some(file.with_file_name(name)).filter(|it| it.is_file())?;
-        let (other, _) = histories::open(&text, Some(Format::JepsenLog)).ok()?;
+        let other = histories::read_file(&text, Some(Format::JepsenLog)).ok()?;
         let filled = history.fill_blank_polls(&other);
         (filled > 0)
             .then(|| format!("the results that {filled} of its polls lack are taken from {name}"))

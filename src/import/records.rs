@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use basics::{Error, Result};
+use checkers::analyses::Analysis;
 use checkers::models::ModelKind;
 use checkers::results::Report;
-use clap::Args;
-use histories::records::{self, Layout, Mapping, Origin};
+use clap::{Args, ValueEnum};
+use histories::records::{self, Input, Layout, Mapping, Origin};
 use histories::{Format, History, Value};
 use rustc_hash::FxHashSet;
 
@@ -46,7 +47,8 @@ pub struct RecordOptions {
     /// Map a role to a field of your own log
     ///
     /// Repeatable, e.g. call=timing.start,key=request.id. Roles include client, call, return,
-    /// event, id, time, op, key, value, result, status, error, initial and ignore.
+    /// event, id, time, op, key, value, result, status, error, from, if-absent, ttl-ms, token,
+    /// initial and ignore.
     #[arg(long = "field", value_name = "ROLE=PATH", value_delimiter = ',')]
     #[arg(help_heading = HEADING)]
     pub fields: Vec<String>,
@@ -73,9 +75,29 @@ pub struct RecordOptions {
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     #[arg(help_heading = HEADING)]
     pub whole: Option<bool>,
+    /// The unit of times that are plain numbers [default: from the field's name, else ns, or s with
+    /// decimals]
+    #[arg(long, value_name = "UNIT", help_heading = HEADING)]
+    pub time_unit: Option<TimeUnit>,
+    /// The times of all files are from one clock, so that no skew can excuse a violation
+    #[arg(long, help_heading = HEADING)]
+    pub one_clock: bool,
 }
 
-fn mapping(source: &Source<'_>) -> Result<Mapping> {
+/// A unit of time.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub enum TimeUnit {
+    /// Nanoseconds.
+    Ns = 1,
+    /// Microseconds.
+    Us = 1_000,
+    /// Milliseconds.
+    Ms = 1_000_000,
+    /// Seconds.
+    S = 1_000_000_000,
+}
+
+pub(super) fn mapping(source: &Source<'_>) -> Result<Mapping> {
     let (options, mut mapping) = (&source.options.records, Mapping::default());
     (options.fields.iter()).try_for_each(|rule| mapping.field(rule))?;
     (options.operations.iter()).try_for_each(|rule| mapping.operation(rule))?;
@@ -90,6 +112,15 @@ fn mapping(source: &Source<'_>) -> Result<Mapping> {
     // A malformed value is refused with the criteria.
     let initial = source.options.initial.as_deref();
     mapping.initial = initial.and_then(|text| super::initial::parse(text).ok());
+    mapping.time_unit_ns = options.time_unit.map(|unit| unit as u64);
+    let name = source.options.format.as_str();
+    mapping.layout = Layout::ALL.iter().copied().find(|it| it.name() == name);
+    if mapping.layout.is_none() && name != "auto" {
+        let layouts = Layout::ALL.iter().map(|it| it.name());
+        let names = Vec::from_iter(Format::ALL.map(Format::name).into_iter().chain(layouts));
+        let unknown = format!("unknown format {name:?}: expected {}", names.join(", "));
+        mapping.format = Some(name.parse().map_err(|_| suggest(&unknown, name, names))?);
+    }
     Ok(mapping)
 }
 
@@ -99,38 +130,48 @@ pub(crate) fn are_asked_for(source: &Source<'_>) -> bool {
     is_mapped || !source.options.more_files.is_empty() || history_file(source.file).is_err()
 }
 
+/// Opens the files of a source.
+///
+/// # Errors
+///
+/// Fails if one is unreadable, or plainly no history.
+pub(crate) fn open(source: &Source<'_>) -> Result<Vec<Input>> {
+    let (mapping, files) = (mapping(source)?, files(source)?);
+    let is_workbook = |file: &&PathBuf| {
+        let ending = file.extension().unwrap_or_default();
+        ["xlsx", "xls", "ods"]
+            .iter()
+            .any(|it| ending.eq_ignore_ascii_case(it))
+    };
+    if let Some(file) = files.iter().find(is_workbook) {
+        return Err(
+            Error::usage(format!("{}: is a workbook", file.display())).with_hint("save it as CSV")
+        );
+    }
+    files
+        .iter()
+        .map(|file| Ok(Input::open(file, &mapping)?))
+        .collect()
+}
+
 /// Reads the files of a source as one history.
 ///
 /// # Errors
 ///
-/// Fails if one is unreadable or malformed, or does not fit the options.
-pub(crate) fn open(source: &Source<'_>) -> Result<(History, Format)> {
-    let (name, mapping) = (source.options.format.as_str(), mapping(source)?);
-    let layout = Layout::ALL.iter().copied().find(|it| it.name() == name);
-    let mut named = None;
-    if layout.is_none() && name != "auto" {
-        let layouts = Layout::ALL.iter().map(|it| it.name());
-        let names = Vec::from_iter(Format::ALL.map(Format::name).into_iter().chain(layouts));
-        let unknown = format!("unknown format {name:?}: expected {}", names.join(", "));
-        named = Some(name.parse().map_err(|_| suggest(&unknown, name, names))?);
-    }
-    let files = files(source)?;
-    let (history, format) = match (&files[..], named) {
-        ([file], Some(_)) if !mapping.is_given() => {
-            (records::open_as(file, named, &mapping)?.0, named)
-        }
-        (_, Some(Format::Binary | Format::JepsenLog)) => {
-            return Err(Error::usage(format!(
-                "a history in the format {name} is one file, and has no fields to map"
-            )));
-        }
-        _ => records::open(&files, layout, &mapping)?,
-    };
+/// Fails if one is malformed, or does not fit the options.
+pub(crate) fn read(
+    source: &Source<'_>,
+    inputs: &[Input],
+    mapping: &Mapping,
+) -> Result<(History, Format)> {
+    let (history, format) = records::read(inputs, mapping)?;
     if let Some(origin) = history.origin() {
         let name = source.file.display();
         if source.file.is_dir() {
-            let names = Vec::from_iter(files.iter().map(|file| file.display().to_string()));
-            (source.remark)(format!("{name}: the history is in {}", names.join(", ")));
+            (source.remark)(format!(
+                "{name}: the history is in {}",
+                origin.files.join(", ")
+            ));
         }
         for assumption in &origin.assumptions {
             (source.remark)(format!("{name}: {assumption}"));
@@ -152,7 +193,7 @@ pub(super) fn files(source: &Source<'_>) -> Result<Vec<PathBuf>> {
                 ENDINGS
                     .iter()
                     .map(|endings| files_in(path, endings))
-                    .find(|files| !files.is_empty())
+                    .find(|files| !files.is_empty() && super::store::tests_in(path).len() < 2)
                     .ok_or(error)?,
             ),
         }
@@ -203,7 +244,47 @@ pub(crate) fn require(
                 .with_hint(UNTIMED_HINT),
         );
     }
+    let is_plain = [ModelKind::Kv, ModelKind::Register, ModelKind::CasRegister]
+        .map(|it| criteria.has_model(it));
+    let wider = [
+        "put-leased",
+        "scan",
+        "delete-range",
+        "put-if-absent",
+        "delete-if-equal",
+    ];
+    let has = |f: &&&str| {
+        history
+            .events
+            .symbol(f)
+            .is_some_and(|f| history.events.fs().contains(&f))
+    };
+    if let Some(f) = wider.iter().filter(|_| is_plain.contains(&true)).find(has) {
+        let what = if *f == "put-leased" {
+            "keys with a lifetime"
+        } else {
+            f
+        };
+        return Err(
+            Error::usage(format!("the history has {what}, which this model lacks"))
+                .with_hint("--model kv-all"),
+        );
+    }
     let Some(origin) = origin else { return Ok(()) };
+    let checks_locks =
+        criteria.has_model(ModelKind::FencedLock) || criteria.analyses.contains(&Analysis::Lock);
+    if origin.has_tokens && !checks_locks && criteria.program.is_none() {
+        return Err(Error::usage(
+            "the records have fencing tokens, which this model does not check",
+        )
+        .with_hint("--model fenced-lock; or --field token= if they are none"));
+    }
+    if origin.has_lifetimes && criteria.has_model(ModelKind::ReentrantMutex) {
+        return Err(
+            Error::usage("the locks have a lifetime, which this model lacks")
+                .with_hint("--check lock"),
+        );
+    }
     if let Some(key) = twin_key(history) {
         return Err(Error::usage(format!(
             "there are the keys {key} and \"{key}\", which may be one"

@@ -191,6 +191,18 @@ pub(crate) fn history_in(folder: &Path) -> Option<PathBuf> {
     found.or_else(newest).or_else(only)
 }
 
+/// Returns the folders of a store's tests. A run, or a test with its runs, has none.
+pub(crate) fn tests_in(store: &Path) -> Vec<PathBuf> {
+    let is_test = |it: &PathBuf| file_in(it).is_none() && history_in(it).is_some();
+    let mut tests = Vec::from_iter(
+        folders_in(store)
+            .filter(|_| file_in(store).is_none())
+            .filter(is_test),
+    );
+    tests.sort();
+    tests
+}
+
 /// Returns the most detailed history of a run. A run that was killed leaves empty files.
 fn file_in(run: &Path) -> Option<PathBuf> {
     let names = FILES.map(|name| [name.to_owned(), format!("{name}.gz")]);

@@ -62,8 +62,8 @@ fn sets_are_not_taken_for_lists() {
         (
             &list,
             "--check list-append --nil-reads any",
-            0,
-            "only to a model",
+            2,
+            "without a model",
         ),
     ]);
 }
@@ -292,7 +292,12 @@ fn locks_without_invocations() {
     check(&[
         (&held(["1", "2"], "nil"), fenced, 0, "VALID"),
         (&held(["2", "1"], "nil"), fenced, 1, "INVALID"),
-        (&held(["2", "1"], "nil"), "--check lock", 1, "not larger"),
+        (
+            &held(["2", "1"], "nil"),
+            "--check lock --field time=",
+            1,
+            "not larger",
+        ),
         (&held(["1", "2"], "nil"), "--model mutex", 2, "fenced-lock"),
         (&held(["[7 1]", "[7 2]"], "[7 nil]"), fenced, 0, "VALID"),
         (&held(["1", "2"], "1"), fenced, 0, "VALID"),
@@ -300,9 +305,14 @@ fn locks_without_invocations() {
         (&held(["1", "2"], ":a"), fenced, 2, "whose lock"),
         (&held([":a", ":b"], "nil"), "--model mutex", 2, "whose lock"),
         (&held(["2", "1"], "2"), "--model mutex", 0, "VALID"),
-        (&held(["2", "1"], "2"), "--check lock", 1, "not larger"),
+        (
+            &held(["2", "1"], "2"),
+            "--check lock --field time=",
+            1,
+            "not larger",
+        ),
         (refused, fenced, 0, "VALID"),
-        (owners, "--check lock", 1, "not larger"),
+        (owners, "--check lock --field time=", 1, "not larger"),
     ]);
 }
 
@@ -447,7 +457,7 @@ fn blanks_and_capitals() {
         (deleted, "--model kv", 1, "--initial nil"),
         (deleted, "--model kv --initial \"\"", 1, "INVALID"),
         (routed, "--model register", 0, "key=Key"),
-        ("write 1, :key 1, :Key 2", "--model register", 0, "VALID"),
+        ("write 1, :key 1, :Key 2", "--model register", 2, "ROLE=Key"),
     ]);
 }
 
@@ -497,7 +507,7 @@ fn the_report_has_what_a_verdict_rests_on() {
             "{words}"
         );
     }
-    check(&[(blank, "--model kv --format edn", 1, "INVALID")]);
+    check(&[(blank, "--model kv --format edn", 3, "--initial")]);
 }
 
 /// Neither the layout nor the name of a field may change a verdict.

@@ -102,8 +102,8 @@ fn untidy_files_are_read_and_repairs_are_reported() {
         (
             done(0, "write", "5", "5") + &done(0, "read", "nil", "\"5\""),
             "--model register",
-            1,
-            "but 5 was: --numbers-by-value",
+            3,
+            "--numbers-by-value if so",
         ),
         (
             done(0, "write", "5", "5") + &done(0, "read", "nil", "\"5\""),

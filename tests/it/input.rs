@@ -456,8 +456,10 @@ fn ignored_fields_and_unreadable_input_are_reported() {
              {{:type :ok, :f :write, :value 1, :process 0{rest}}}\n"
         )
     };
-    let output = check(&file, op(", :kye 3, :debug {:a 1}").as_bytes(), &register).expect(0);
-    output.says(&["are ignored: debug, kye"]);
+    let output = check(&file, op(", :kye 3, :debug {:a 1}").as_bytes(), &register).expect(2);
+    output.says(&["--field ROLE=kye"]);
+    let output = check(&file, op(", :debug {:a 1}").as_bytes(), &register).expect(0);
+    output.says(&["are ignored: debug"]);
     let json = op(", :time 1.5E9")
         .replace(":kye", "\"kye\"")
         .replace(", ", " ");

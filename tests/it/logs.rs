@@ -1,5 +1,7 @@
 //! Home-made logs are read as they are meant, or refused with the option that settles it.
 
+mod fields;
+mod readings;
 mod shapes;
 
 use std::fs;
@@ -69,7 +71,7 @@ fn a_field_that_may_decide_is_read_or_refused() {
         (&cas("type=info swapped=false"), REGISTER, 0, "VALID"),
         (&cas("type=info why=timeout"), REGISTER, 0, "ignored fields: why"),
         (&cas("previous=5"), REGISTER, 2, "--field swapped=NAME"),
-        (&cas("won=false"), REGISTER, 2, "--field ignore=won"),
+        (&cas("won=false"), REGISTER, 2, "there is won"),
         (&cas("won=false"), "--model cas-register --field swapped=won", 1, "INVALID"),
         (&cas("swapped=false"), "--model-program false", 2, "would not reach the model"),
         (&keyed("k"), REGISTER, 1, "key=k"),
@@ -152,7 +154,7 @@ fn metadata_gives_the_initial_value_and_hides_no_operation() {
         (&format!("key=1 initial=7; key=c initial=8;{keys}"), "--model kv", 0, "as the file says"),
         (&format!("key=c initial=7;{record} key=d"), "--model kv", 1, "as the file says"),
         (&format!("{{:initial 7 :history [{}]}}", edn("read nil -> 7")), REGISTER, 0, "as the file says"),
-        (&events("read > value=0"), REGISTER, 1, "--initial 0"),
+        (&events("read > value=0"), REGISTER, 3, "--initial 0"),
         (&format!("{read};done=true"), REGISTER, 1, "rows of metadata"),
         (&format!("{record} initial=7"), REGISTER, 2, "--initial VALUE"),
         (&format!("initial={{'1':7}};{keys}"), "--model kv", 0, "VALID"),

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
-use histories::envelope::{self, Damage, Datum, Entry, Line, Members};
+use histories::envelope::{self, Damage, Datum, Entry, Line, Members, Templates};
 
 use super::clocks::Clocks;
 use super::etcd::{self, Etcd};
@@ -40,6 +40,7 @@ pub(super) struct Reader {
 #[derive(Debug, Default)]
 struct Log {
     envelopes: envelope::Reader,
+    templates: Option<Box<Templates>>,
     /// The unknown fields of its first event. They are the logger's if every event has the same.
     bound: Option<Members>,
     /// The message of its last event that had the field `event`.
@@ -80,7 +81,15 @@ impl Reader {
             Err(bad) if matches!(bad.why, Unreadable::Torn) || line.len() > LINE_BYTES_MAX => {
                 queue.push_back(Err(bad));
             }
-            Err(bad) => queue.extend(self.open(line, place, written_ns, bad)),
+            Err(bad) => {
+                let log = &mut self.logs[place.source];
+                let is_telling = |name: &str| name.eq_ignore_ascii_case("event");
+                let mut templates =
+                    (log.templates.take()).unwrap_or_else(|| Box::new(Templates::new(is_telling)));
+                let (opened, _) = templates.read(&mut log.envelopes, line, &is_event);
+                queue.extend(self.open((line, opened), place, written_ns, bad));
+                self.logs[place.source].templates = Some(templates);
+            }
         }
     }
 
@@ -88,16 +97,16 @@ impl Reader {
     #[cold]
     fn open(
         &mut self,
-        line: &str,
+        (line, opened): (&str, &Line),
         place: Place,
         written_ns: Option<RangeInclusive<u64>>,
         bad: Box<BadLine>,
     ) -> Vec<merge::Line> {
         let log = &mut self.logs[place.source];
         let unreadable = |why| vec![Err(BadLine::of_no_node(place.line, why))];
-        let entry = match log.envelopes.read(line, &is_event) {
+        let entry = match opened {
             Line::Wanted(entry) => entry,
-            Line::Other(entry) if log.may_be_event(&entry) => entry,
+            Line::Other(entry) if log.may_be_event(entry) => entry,
             Line::Other(_) => {
                 self.skipped.get_or_insert((0, place)).0 += 1;
                 return Vec::new();
@@ -114,14 +123,14 @@ impl Reader {
             .time()
             .and_then(envelope::Stamp::ns)
             .or_else(|| entry.time_of_day_ns());
-        self.sampling.note(&entry, &mut log.burst);
+        self.sampling.note(entry, &mut log.burst);
         let is_observed = written_ns.is_some();
         let written_ns = written_ns.or(time_ns.filter(|ns| *ns > 0).map(|ns| ns..=ns));
-        if !etcd::is_event(&entry) {
+        if !etcd::is_event(entry) {
             return vec![self.event(entry, place, written_ns, is_observed)];
         }
         let group = self.test_group(place.source);
-        match self.etcd.translate(&entry, group, place, written_ns) {
+        match self.etcd.translate(entry, group, place, written_ns) {
             Ok(events) => events.into_iter().map(Ok).collect(),
             Err(why) => unreadable(Unreadable::Malformed(why)),
         }
@@ -129,7 +138,7 @@ impl Reader {
 
     fn event(
         &mut self,
-        entry: Entry,
+        entry: &Entry,
         place: Place,
         written_ns: Option<RangeInclusive<u64>>,
         is_observed: bool,
@@ -190,7 +199,7 @@ impl Reader {
         self.assign_test(&mut event);
         self.clocks.note(
             &event,
-            Some(&entry).filter(|it| it.is_logged && !is_observed),
+            Some(entry).filter(|it| it.is_logged && !is_observed),
         );
         Ok(event)
     }

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use super::datum::Datum;
+use super::moment::Moment;
 
 /// Docker and `go test -json` cut only lines that are longer than this.
 const PIECE_BYTES_MIN: usize = 1_000;
@@ -26,7 +27,13 @@ pub(super) struct Carried {
 pub(super) fn carried(line: &str) -> Option<Carried> {
     match line.as_bytes().first()? {
         b'{' => in_json(line),
-        b'0'..=b'9' => in_cri(line),
+        // A CI job puts its time before each line.
+        b'0'..=b'9' => in_cri(line).or_else(|| {
+            let (time, rest) = line
+                .split_once(' ')
+                .filter(|(_, rest)| rest.starts_with('{'))?;
+            in_json(rest).filter(|_| Moment::parse(time).is_some())
+        }),
         _ => None,
     }
 }

@@ -40,17 +40,12 @@ impl Datum {
 
     /// Reads a value without quotes or brackets.
     pub(crate) fn of_word(word: &str) -> Datum {
-        let is_number = || match word.as_bytes() {
-            [b'1'..=b'9', rest @ ..] if rest.iter().all(u8::is_ascii_digit) => true,
-            [b'0'..=b'9' | b'-', ..] => json::parse(word).is_ok(),
-            _ => false,
-        };
         match word {
             "null" | "None" | "<nil>" => Datum::Null,
             "true" | "True" => Datum::Bool(true),
             "false" | "False" => Datum::Bool(false),
-            _ if is_number() => Datum::Number(word.to_owned()),
-            _ => Datum::Text(word.to_owned()),
+            _ if is_text(word) => Datum::Text(word.to_owned()),
+            _ => Datum::Number(word.to_owned()),
         }
     }
 
@@ -118,22 +113,29 @@ impl Datum {
     }
 
     pub(crate) fn write(&self, out: &mut Vec<u8>) {
-        match self {
-            Datum::Null | Datum::Bool(_) => json::write(&self.to_value(), out),
-            Datum::Number(number) => out.extend_from_slice(number.as_bytes()),
-            Datum::Text(text) => json::write_text(text, out),
-            Datum::List(items) => json::write_list(items.iter(), out, Datum::write),
-            Datum::Map(members) => {
-                out.push(b'{');
-                for (place, (name, value)) in members.iter().enumerate() {
-                    out.extend((place > 0).then_some(b','));
-                    json::write_text(name, out);
-                    out.push(b':');
-                    value.write(out);
-                }
-                out.push(b'}');
+        let mut mark = match self {
+            Datum::Null | Datum::Bool(_) => return json::write(&self.to_value(), out),
+            Datum::Number(number) => return out.extend_from_slice(number.as_bytes()),
+            Datum::Text(text) => return json::write(text, out),
+            Datum::List(items) if items.is_empty() => return out.extend(b"[]"),
+            Datum::Map(members) if members.is_empty() => return out.extend(b"{}"),
+            Datum::List(_) => b'[',
+            Datum::Map(_) => b'{',
+        };
+        if let Datum::List(items) = self {
+            for item in items {
+                out.push(std::mem::replace(&mut mark, b','));
+                item.write(out);
             }
+            return out.push(b']');
         }
+        for (name, value) in self.members().into_iter().flatten() {
+            out.push(std::mem::replace(&mut mark, b','));
+            json::write(name, out);
+            out.push(b':');
+            value.write(out);
+        }
+        out.push(b'}');
     }
 }
 
@@ -143,6 +145,20 @@ impl fmt::Display for Datum {
         let mut json = Vec::new();
         self.write(&mut json);
         f.write_str(&String::from_utf8_lossy(&json))
+    }
+}
+
+/// Returns true if a value without quotes or brackets is a text.
+pub(super) fn is_text(word: &str) -> bool {
+    match word.as_bytes() {
+        b"null" | b"None" | b"<nil>" | b"true" | b"True" | b"false" | b"False" => false,
+        [b'1'..=b'9', rest @ ..] if rest.iter().all(u8::is_ascii_digit) => false,
+        [b'0'..=b'9' | b'-', rest @ ..] => {
+            let is_numeric =
+                |byte: &u8| matches!(byte, b'0'..=b'9' | b'.' | b'e' | b'E' | b'+' | b'-');
+            !rest.iter().all(is_numeric) || json::parse(word).is_err()
+        }
+        _ => true,
     }
 }
 
@@ -314,16 +330,13 @@ fn string(scanner: &mut Scanner<'_>) -> Option<String> {
         if scanner.take_char()? == quote {
             return Some(text);
         }
-        match scanner.take_char()? {
-            'n' => text.push('\n'),
-            't' => text.push('\t'),
-            'r' => text.push('\r'),
-            'b' => text.push('\u{8}'),
-            'f' => text.push('\u{c}'),
-            'u' if scanner.peek() != Some(b'{') => text.push(scanner.take_unicode_escape().ok()?),
-            plain @ ('"' | '\'' | '\\' | '/') => text.push(plain),
+        match scanner.peek()? {
+            b'u' if scanner.peek_ahead(1) == Some(b'{') => text.push('\\'),
+            known if b"ntrbfu\"'\\/".contains(&known) => {
+                text.push(scanner.take_escape("\"'\\/", "").ok()?)
+            }
             // Such as `\x00`. Different texts stay different.
-            other => text.extend(['\\', other]),
+            _ => text.push('\\'),
         }
         text.push_str(scanner.take_while(is_plain));
     }

@@ -12,6 +12,8 @@ use super::{DATE, Line, STACKS, ZONE};
 /// How deep the program's fields may be nested, and in how many fields of a line they are sought.
 const DEPTH_MAX: usize = 3;
 const NESTS_MAX: usize = 16;
+/// No event has more fields than this, so the others need no look.
+pub(crate) const FIELDS_MAX: usize = 256;
 
 /// What a field is to a logger.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -290,7 +292,16 @@ impl Entry {
         self.fields.splice(..0, outer);
     }
 
-    fn take_members(&mut self, members: Members) {
+    fn take_members(&mut self, mut members: Members) {
+        if members.len() > FIELDS_MAX {
+            let surplus = Datum::List(
+                members
+                    .drain(FIELDS_MAX..)
+                    .map(|(_, value)| value)
+                    .collect(),
+            );
+            members.push(("further fields".to_owned(), surplus));
+        }
         let has = |name| datum::find(&members, name).is_some();
         let is_of_node_js = has("pid") && has("hostname")
             || matches!(datum::find(&members, "level"), Some(Datum::Number(number)) if level(number).is_some());

@@ -6,7 +6,7 @@
 use super::datum::Datum;
 use super::entry::{Entry, Stamp, is_location, level};
 use super::moment::{Moment, is_like_zone, is_of_date};
-use super::{COLLECTED, DATE, PREFIX, WRITER, ZONE};
+use super::{COLLECTED, DATE, HEADER, PREFIX, WRITER, ZONE};
 use crate::formats::records::hints_at_failure;
 
 const MARKS: [char; 6] = ['[', ']', ':', '<', '>', '|'];
@@ -78,7 +78,7 @@ impl Entry {
     fn keep_unread(&mut self, words: &[&str], header: usize) {
         for (place, word) in words.iter().enumerate() {
             if place < header && word.len() > 3 && hints_at_failure(word) {
-                self.label(PREFIX, word.trim_matches(MARKS));
+                self.label(HEADER, word.trim_matches(MARKS));
             }
             for part in word.split(['[', ']', '|']) {
                 let part = part.trim_start_matches(['+', '#', '@', ':', '<']);

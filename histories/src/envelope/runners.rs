@@ -2,8 +2,12 @@
 
 use std::collections::HashMap;
 
+use super::moment::Moment;
+
 /// How many tests' repetitions are counted.
 const NAMES_MAX: usize = 100_000;
+/// A prefix ends within this many bytes.
+const PREFIX_BYTES_MAX: usize = 200;
 
 #[derive(Debug, Default)]
 pub(super) struct Tests {
@@ -56,8 +60,30 @@ impl Tests {
     }
 }
 
+/// Returns a line without what a CI job or `docker compose` puts before each: a time, or a name and a bar.
+fn without_prefix(line: &str) -> Option<&str> {
+    let head = &line[..line.floor_char_boundary(PREFIX_BYTES_MAX)];
+    let after_bar = head.find(" | ").map(|bar| bar + 2);
+    let after_time = Moment::find(head).map(|(place, _)| place.end);
+    Some(
+        line[after_time.max(after_bar)?..]
+            .trim_start_matches(']')
+            .trim_start(),
+    )
+}
+
 /// Returns the test whose output follows, and whether it begins anew.
 fn named(line: &str) -> Option<(&str, bool)> {
+    // Spares almost all lines the search for a time.
+    ["===", "...", "----", "___", ".py::"]
+        .iter()
+        .find(|mark| line.contains(**mark))?;
+    // After a logger's time, `test` may begin a sentence.
+    let is_plain = |rest: &&str| !rest.starts_with("test ") || rest.contains(['_', ':']);
+    named_first(line).or_else(|| named_first(without_prefix(line).filter(is_plain)?))
+}
+
+fn named_first(line: &str) -> Option<(&str, bool)> {
     let mut words = line.split_whitespace();
     match (words.next()?, words.next(), words.next(), words.next()) {
         // Subtests may share their parent's cluster.

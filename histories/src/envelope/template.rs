@@ -1,84 +1,175 @@
 //! Reads a line without parsing it, if it differs from an earlier one only in its values.
 //!
-//! A template is such a line, with a slot for each value on which nothing else in its entry depends.
-//! A slot is found by experiment: a change of the line there must change that value alone.
+//! A template is such a line, with a hole for each time, number or word on which nothing else in its
+//! entry depends. A hole is found by experiment: a change of the line there must change that value alone.
 
 use std::ops::Range;
 
-use super::carriers::carried;
+use super::datum::is_text;
 use super::entry::is_interpreted;
 use super::moment::Moment;
 use super::{Datum, Entry, Line, Members, Reader};
-use crate::patterns::{Hole, LINE_BYTES_MAX, Patterns, is_of_word, shape_of};
-
-/// A template costs dozens of parses, so only one of this many lines that fit none becomes one.
-const MISSES: usize = 251;
+use crate::patterns::{Hole, LINE_BYTES_MAX, Patterns, shape_of};
 
 /// The templates of one log.
-pub(crate) struct Templates<'f> {
-    /// As for [`Reader::read`]. Of the values, it may look only at those of the `is_telling` names.
-    is_wanted: &'f dyn Fn(&Entry) -> bool,
+#[derive(Debug)]
+pub struct Templates {
+    /// Whether the value of a field with this name may decide if its line is wanted.
     is_telling: fn(&str) -> bool,
     known: Patterns<Template>,
-    /// The values in the slots of the last line.
-    words: Vec<&'f str>,
+    /// The test in whose output they were found.
+    test: Option<String>,
+    /// The holes of the last line.
+    places: Vec<Range<usize>>,
+    /// A template costs dozens of parses, so ever more lines must fit none before the next is made.
+    lessons: usize,
     misses: usize,
     parsed: Line,
 }
 
+#[derive(Debug)]
 struct Template {
+    number: usize,
     /// Has the values of the last line that fitted.
     read: Line,
-    /// For each slot, its place among the fields and stamps, and those within lists and maps.
-    paths: Vec<Vec<usize>>,
+    /// For each hole, the place of its value among the fields and stamps, and those within lists and maps.
+    slots: Vec<(Hole, Option<Vec<usize>>)>,
 }
 
-impl<'f> Templates<'f> {
-    pub(crate) fn new(is_wanted: &'f dyn Fn(&Entry) -> bool, is_telling: fn(&str) -> bool) -> Self {
+impl Templates {
+    /// Creates an empty set. Of all values, the caller's `is_wanted` may look only at those of the
+    /// `is_telling` names.
+    pub fn new(is_telling: fn(&str) -> bool) -> Self {
         Templates {
-            is_wanted,
             is_telling,
             known: Patterns::new(),
-            words: Vec::new(),
+            test: None,
+            places: Vec::new(),
+            lessons: 0,
             misses: 0,
             parsed: Line::Nothing,
         }
     }
 
-    /// Returns what `reader` would, and the number of the template that fitted.
-    pub(crate) fn read(&mut self, reader: &mut Reader, line: &'f str) -> (&Line, Option<usize>) {
-        if let Some(number) = self.known.find(line, &mut self.words)
-            && self.known.meanings[number].fill(&self.words).is_some()
+    /// Returns what [`Reader::read`] would, and the number of the template that fitted. In the message
+    /// of a line that is not wanted, the numbers may be those of an earlier line.
+    pub fn read(
+        &mut self,
+        reader: &mut Reader,
+        line: &str,
+        is_wanted: &dyn Fn(&Entry) -> bool,
+    ) -> (&Line, Option<usize>) {
+        let is_whole = line.len() <= LINE_BYTES_MAX && !reader.is_within_line();
+        if is_whole
+            && let Some(at) = self.known.find(line, &mut self.places)
+            && self.known.meanings[at].fill(line, &self.places).is_some()
         {
-            return (&self.known.meanings[number].read, Some(number));
+            let Template { read, number, .. } = &self.known.meanings[at];
+            return (read, Some(*number));
         }
+        self.parsed = reader.read(line, is_wanted);
         self.misses += 1;
-        if self.misses.is_multiple_of(MISSES) && !self.known.is_full() {
-            self.learn(line);
+        if reader.test() != self.test.as_deref() {
+            (self.known, self.test) = (Patterns::new(), reader.test().map(str::to_owned));
+        } else if is_whole && self.misses > 16 + 4 * self.lessons && !self.known.is_full() {
+            (self.lessons, self.misses) = (self.lessons + 1, 0);
+            self.learn(line, is_wanted);
         }
-        self.parsed = reader.read(line, self.is_wanted);
         (&self.parsed, None)
     }
 
-    fn learn(&mut self, line: &str) -> Option<()> {
-        // A line that has a carrier or names a test changes how later ones are read.
+    fn learn(&mut self, line: &str, is_wanted: &dyn Fn(&Entry) -> bool) -> Option<()> {
         let parse = |line: &str| {
             let mut reader = Reader::default();
-            match reader.read(line, self.is_wanted) {
-                Line::Wanted(entry) if reader.test().is_none() => Some(entry),
-                _ => None,
-            }
+            let (entry, is_wanted) = match reader.read(line, is_wanted) {
+                Line::Wanted(entry) => (entry, true),
+                Line::Other(entry) => (entry, false),
+                _ => return None,
+            };
+            Some((entry, is_wanted, reader.test().map(str::to_owned)))
         };
-        (line.len() <= LINE_BYTES_MAX && carried(line).is_none()).then_some(())?;
-        let entry = parse(line)?;
-        let mut paths =
-            Vec::from_iter((0..entry.stamps.len()).map(|at| vec![entry.fields.len() + at]));
+        let (mut entry, is_wanted, test) = parse(line)?;
+        let stamps = entry.stamps.len() + entry.unread_times.len();
+        let mut paths = Vec::from_iter((0..stamps).map(|at| vec![entry.fields.len() + at]));
         self.find_values(&entry.fields, &[], &mut paths);
-        let slot = |path: Vec<usize>| Some((find_slot(line, &entry, &path, parse)?, path));
-        let mut slots = Vec::from_iter(paths.into_iter().filter_map(slot));
-        slots.sort_by_key(|((place, _), _)| place.start);
-        let ((holes, paths), read) = (slots.into_iter().unzip(), Line::Wanted(entry));
-        self.known.add(line, holes, Template { read, paths })
+        let sample = entry.clone();
+        // Returns the path of the value at this place, if the rest of the entry does not depend on it.
+        let mut try_hole = |place: &Range<usize>, hole: &Hole| {
+            let word = &line[place.clone()];
+            let is_free = matches!(hole, Hole::Word | Hole::Quoted);
+            // A zone's last digit cannot be changed, so others are tried too.
+            let mut letters = word
+                .rmatch_indices(|it: char| it.is_ascii_digit() || is_free)
+                .take(8);
+            letters.find_map(|(at, old)| {
+                let other = [
+                    &word[..at],
+                    if old == "1" { "2" } else { "1" },
+                    &word[at + old.len()..],
+                ]
+                .concat();
+                let (mut changed, is_still_wanted, its_test) =
+                    parse(&[&line[..place.start], &other, &line[place.end..]].concat())?;
+                let path = paths.iter().find(|path| {
+                    word_at(&mut entry, path).is_some_and(|it| it == word)
+                        && word_at(&mut changed, path).is_some_and(|it| *it == other)
+                });
+                path.and_then(|path| word_at(&mut changed, path))
+                    .into_iter()
+                    .for_each(|it| word.clone_into(it));
+                if !is_wanted
+                    && !is_free
+                    && sample.message.as_ref().is_some_and(|it| it.contains(' '))
+                {
+                    changed.message.clone_from(&sample.message);
+                }
+                let is_alone =
+                    changed == sample && (is_still_wanted, &its_test) == (is_wanted, &test);
+                // A level of 10 reads as one of 30 does.
+                let odd = || {
+                    [
+                        &line[..place.start],
+                        &word.replace(char::is_numeric, "7"),
+                        &line[place.end..],
+                    ]
+                    .concat()
+                };
+                let is_idle = || {
+                    !matches!(hole, Hole::Number(_))
+                        || parse(&odd()).is_some_and(|it| it.0.fields == sample.fields)
+                };
+                (is_alone && (path.is_some() || !is_free && is_idle())).then(|| path.cloned())
+            })
+        };
+        let (mut holes, mut slots, mut at) = (Vec::new(), Vec::new(), 0);
+        while at < line.len() {
+            let mut candidates = holes_at(line, at);
+            let found =
+                candidates.find_map(|(place, hole)| Some((try_hole(&place, &hole)?, place, hole)));
+            at = found.as_ref().map_or(at + 1, |(_, place, _)| place.end);
+            if let Some((path, place, hole)) = found {
+                slots.push((hole.clone(), path));
+                holes.push((place, hole));
+            }
+        }
+        let (number, read) = (
+            self.lessons,
+            if is_wanted {
+                Line::Wanted(sample)
+            } else {
+                Line::Other(sample)
+            },
+        );
+        self.known.add(
+            line,
+            holes,
+            Template {
+                number,
+                read,
+                slots,
+            },
+        );
+        Some(())
     }
 
     /// Adds the paths of the values that only the caller reads, and of the items in such lists.
@@ -87,8 +178,10 @@ impl<'f> Templates<'f> {
             let is_repeated = members.iter().filter(|it| it.0 == *name).count() > 1;
             let path = [outer, &[at]].concat();
             match value {
+                Datum::Map(inner) if !is_repeated && !is_interpreted(name) => {
+                    self.find_values(inner, &path, paths)
+                }
                 _ if is_repeated || is_interpreted(name) || (self.is_telling)(name) => {}
-                Datum::Map(inner) => self.find_values(inner, &path, paths),
                 Datum::List(items) => {
                     paths.extend((0..items.len()).map(|at| [&path[..], &[at]].concat()))
                 }
@@ -99,73 +192,70 @@ impl<'f> Templates<'f> {
 }
 
 impl Template {
-    /// Takes the values of a line, unless a time among them is none.
-    fn fill(&mut self, words: &[&str]) -> Option<()> {
-        let Line::Wanted(entry) = &mut self.read else {
+    /// Takes the values of a line, unless one would be read as another kind of value.
+    fn fill(&mut self, line: &str, places: &[Range<usize>]) -> Option<()> {
+        let (Line::Wanted(entry) | Line::Other(entry)) = &mut self.read else {
             return None;
         };
-        for (path, word) in self.paths.iter().zip(words) {
-            let is_stamp = path[0] >= entry.fields.len();
-            let (text, is_number) = word_at(entry, path)?;
-            if is_stamp && !is_number {
-                Moment::parse(word)?;
+        for ((hole, path), place) in self.slots.iter().zip(places) {
+            let word = &line[place.clone()];
+            match hole {
+                Hole::Time(_) => drop(Moment::parse(word)?),
+                Hole::Word => is_text(word).then_some(())?,
+                Hole::Number(_) | Hole::Quoted | Hole::Id => {}
             }
-            (*word).clone_into(text);
+            if let Some(path) = path {
+                word.clone_into(word_at(entry, path)?);
+            }
         }
         Some(())
     }
 }
 
-/// Returns the place in the line of the value at `path`, and what else may stand there.
-fn find_slot(
-    line: &str,
-    entry: &Entry,
-    path: &[usize],
-    parse: impl Fn(&str) -> Option<Entry>,
-) -> Option<(Range<usize>, Hole)> {
-    let mut expected = entry.clone();
-    let (sample, is_number) = word_at(&mut expected, path).map(|(word, is)| (word.clone(), is))?;
-    line.match_indices(&sample).find_map(|(at, _)| {
-        let (before, after) = (&line[..at], &line[at + sample.len()..]);
-        let hole = match () {
-            _ if before.ends_with(|last: char| last.is_ascii_digit()) => return None,
-            _ if is_number => Hole::Number(shape_of(&sample)),
-            _ if path[0] >= entry.fields.len() => Hole::Text(shape_of(&sample)),
-            _ if before.ends_with(['"', '\'']) && sample.bytes().all(is_of_word) => Hole::Word,
-            _ if sample.starts_with(char::is_alphabetic) => Hole::Text(shape_of(&sample)),
-            _ => return None,
-        };
-        let may_vary = |letter: char| hole == Hole::Word || letter.is_ascii_digit();
-        // A zone's last digit cannot be changed, so others are tried too.
-        let is_alone = sample.rmatch_indices(may_vary).take(8).any(|(place, old)| {
-            let new = if old == "1" { "2" } else { "1" };
-            let other = [&sample[..place], new, &sample[place + 1..]].concat();
-            let parsed = parse(&[before, &other, after].concat());
-            if let Some((word, _)) = word_at(&mut expected, path) {
-                *word = other;
-            }
-            parsed.as_ref() == Some(&expected)
-        });
-        is_alone.then_some((at..at + sample.len(), hole))
-    })
+/// Returns the holes that may begin here, with their places.
+fn holes_at(line: &str, at: usize) -> impl Iterator<Item = (Range<usize>, Hole)> {
+    let (before, rest) = line.split_at_checked(at).unwrap_or_default();
+    let word = &rest[..Hole::Word.length_in(rest.as_bytes()).unwrap_or(0)];
+    let is_apart =
+        !before.ends_with(|last: char| last.is_alphanumeric() || "_-./+\\".contains(last));
+    let time =
+        Moment::find(&rest[..rest.floor_char_boundary(48)]).filter(|(place, _)| place.start == 0);
+    // A word before a bracket may be the name of a type.
+    let is_bare = is_text(word) && !rest[word.len()..].trim_start().starts_with(['{', '(', '[']);
+    let number = word.trim_end_matches(|last: char| !last.is_ascii_digit());
+    let holes = [
+        time.map(|(place, _)| Hole::Time(shape_of(&rest[place]))),
+        before.ends_with(['"', '\'']).then_some(Hole::Quoted),
+        is_bare.then_some(Hole::Word),
+        (!number.is_empty() && !is_text(number)).then(|| Hole::Number(shape_of(number))),
+        Some(Hole::Id),
+    ];
+    let holes = holes.into_iter().flatten().filter(move |_| is_apart);
+    holes.filter_map(move |hole| Some((at..at + hole.length_in(rest.as_bytes())?, hole)))
 }
 
-/// Returns the text of a value, and whether it is a number.
-fn word_at<'e>(entry: &'e mut Entry, path: &[usize]) -> Option<(&'e mut String, bool)> {
+/// Returns the text of a value.
+fn word_at<'e>(entry: &'e mut Entry, path: &[usize]) -> Option<&'e mut String> {
     let mut value = match path[0].checked_sub(entry.fields.len()) {
-        Some(stamp) => &mut entry.stamps[stamp].value,
+        Some(stamp) => {
+            &mut entry
+                .stamps
+                .iter_mut()
+                .chain(&mut entry.unread_times)
+                .nth(stamp)?
+                .value
+        }
         None => &mut entry.fields[path[0]].1,
     };
     for at in &path[1..] {
         value = match value {
-            Datum::Map(members) => &mut members[*at].1,
-            Datum::List(items) => &mut items[*at],
+            Datum::Map(members) => &mut members.get_mut(*at)?.1,
+            Datum::List(items) => items.get_mut(*at)?,
             _ => return None,
         };
     }
     match value {
-        Datum::Text(word) => Some((word, false)),
-        Datum::Number(word) => Some((word, true)),
+        Datum::Text(word) | Datum::Number(word) => Some(word),
         _ => None,
     }
 }

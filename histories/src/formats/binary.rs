@@ -29,6 +29,7 @@ use chunks::{Chunks, RawChunk};
 
 use super::HISTORY_BYTES_MAX;
 use super::error::{ReadError, ReadErrorKind};
+use super::input::unreadable;
 use super::jsonl;
 use super::parts::Start;
 use crate::events::Events;
@@ -256,56 +257,28 @@ pub(crate) fn repair(bytes: &mut [u8]) {
 /// An incremental reader for a growing binary history. Input may be split at any byte.
 #[derive(Debug, Default)]
 pub(crate) struct IncrementalReader {
-    /// The buffered bytes of an incomplete frame.
+    /// The bytes after the last complete frame.
     rest: Vec<u8>,
-    /// Whether the header has been read.
-    began: bool,
-    /// The number of chunks read so far. `events` counts their events.
-    chunks: usize,
-    events: usize,
+    next: Start,
 }
 
 impl IncrementalReader {
     /// Consumes the next bytes and returns the events of the chunks they complete.
     pub(crate) fn take(&mut self, bytes: &[u8]) -> Result<Events, ReadError> {
         self.rest.extend_from_slice(bytes);
-        let mut events = Events::new();
-        let mut at = 0;
-        if !self.began {
-            let mut source = &self.rest[..];
-            let mut payload = Vec::new();
-            if !read_preamble(&mut source, &mut payload, &mut History::default())? {
-                return Ok(events);
+        let (mut events, mut rest) = (Events::new(), &self.rest[..]);
+        while !rest.is_empty() {
+            let (mut source, next) = (rest, &mut self.next);
+            let section = read_section(&mut source, next, u64::from(next.offset > 0))?;
+            if section.torn {
+                break;
             }
-            at = self.rest.len() - source.len();
-            self.began = true;
+            next.offset += (rest.len() - source.len()) as u64;
+            (next.events, rest) = (next.events + section.events.len(), source);
+            events.append(section.events, 0);
         }
-        while let Some((frame, payload)) = self.frame(at)? {
-            events.append(decode_chunk(&frame, payload, self.chunks, self.events)?, 0);
-            at += FRAME_BYTES + payload.len();
-            self.chunks += 1;
-            self.events += frame.events;
-        }
-        self.rest.drain(..at);
+        self.rest = rest.to_vec();
         Ok(events)
-    }
-
-    /// Returns the frame at offset `at`, if it is complete.
-    fn frame(&self, at: usize) -> Result<Option<(Frame, &[u8])>, ReadError> {
-        let rest = self.rest.get(at..).unwrap_or_default();
-        let Some((head, rest)) = rest.split_first_chunk::<FRAME_BYTES>() else {
-            return Ok(None);
-        };
-        let (chunk, first) = (self.chunks, self.events);
-        let damaged = |last| ReadErrorKind::Damaged { chunk, first, last }.nowhere();
-        let frame = Frame::parse(head).ok_or_else(|| damaged(None))?;
-        let Some(payload) = rest.get(..frame.length as usize) else {
-            return Ok(None);
-        };
-        match crc32fast::hash(payload) == frame.payload_crc {
-            true => Ok(Some((frame, payload))),
-            false => Err(damaged(Some(first + frame.events))),
-        }
     }
 }
 
@@ -315,19 +288,17 @@ fn read_preamble(
     payload: &mut Vec<u8>,
     history: &mut History,
 ) -> Result<bool, ReadError> {
-    let mut beginning = [0; MAGIC.len() + 4];
-    let count = read_some(source, &mut beginning)?;
-    let (magic, version) = beginning.split_at(MAGIC.len());
-    if count == 0 {
-        return Err(ReadErrorKind::Empty.nowhere());
+    match read_some(&mut *source, MAGIC.len() + 4, payload)? {
+        [] => return Err(ReadErrorKind::Empty.nowhere()),
+        start if !MAGIC.starts_with(&start[..start.len().min(MAGIC.len())]) => {
+            return Err(malformed("expected a binary history, found other bytes"));
+        }
+        _ => {}
     }
-    if !MAGIC.starts_with(&magic[..count.min(MAGIC.len())]) {
-        return Err(malformed("expected a binary history, found other bytes"));
-    }
-    if count < beginning.len() {
+    let Some(version) = payload.get(MAGIC.len()..).and_then(<[u8]>::first_chunk) else {
         return Ok(false);
-    }
-    let version = u32::from_le_bytes(version.first_chunk().copied().unwrap_or_default());
+    };
+    let version = u32::from_le_bytes(*version);
     if version != VERSION {
         let found = version.to_string();
         return Err(ReadErrorKind::Version { found }.nowhere());
@@ -367,17 +338,15 @@ fn read_frame(
         let last = events_len.map(|len| first + len);
         ReadErrorKind::Damaged { chunk, first, last }.nowhere()
     };
-    let mut bytes = [0; FRAME_BYTES];
-    match read_some(source, &mut bytes)? {
-        0 => return Ok(Next::End),
-        FRAME_BYTES => {}
-        _ => return Ok(Next::Torn),
-    }
-    let frame = Frame::parse(&bytes).ok_or_else(|| damaged(None))?;
-    payload.clear();
-    let mut rest = source.take(u64::from(frame.length));
-    let count = rest.read_to_end(payload).map_err(unreadable)?;
-    if count < frame.length as usize {
+    let Some(head) = read_some(&mut *source, FRAME_BYTES, payload)?.first_chunk() else {
+        return Ok(if payload.is_empty() {
+            Next::End
+        } else {
+            Next::Torn
+        });
+    };
+    let frame = Frame::parse(head).ok_or_else(|| damaged(None))?;
+    if read_some(source, frame.length as usize, payload)?.len() < frame.length as usize {
         return Ok(Next::Torn);
     }
     if crc32fast::hash(payload) != frame.payload_crc {
@@ -403,33 +372,21 @@ fn check_frame(frame: &Frame, chunk: usize) -> Result<(), ReadError> {
     Ok(())
 }
 
-/// Checks that every event that looks like a fault parses as one, so that no fault goes unnoticed.
 fn check_faults(events: &Events) -> Result<(), ReadError> {
-    for event in events.nemesis() {
-        if event.value.get("id").is_some() && event.value.get("phase").is_some() {
-            Fault::try_from(&event)
-                .map_err(|error| malformed(&format!("event {}: {error}", event.index)))?;
-        }
-    }
-    Ok(())
+    events.nemesis().try_for_each(|event| {
+        Fault::check(&event).map_err(|error| malformed(&format!("event {}: {error}", event.index)))
+    })
 }
 
-/// Reads until the buffer is full or the source ends. Returns the number of bytes read.
-fn read_some(source: &mut impl Read, buffer: &mut [u8]) -> Result<usize, ReadError> {
-    let mut count = 0;
-    while count < buffer.len() {
-        match source.read(&mut buffer[count..]) {
-            Ok(0) => break,
-            Ok(more) => count += more,
-            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-            Err(error) => return Err(unreadable(error)),
-        }
-    }
-    Ok(count)
-}
-
-fn unreadable(error: io::Error) -> ReadError {
-    ReadErrorKind::Unreadable(error).nowhere()
+/// Overwrites `buffer` with the next `count` bytes, or with all that are left.
+fn read_some<'b>(
+    source: impl Read,
+    count: usize,
+    buffer: &'b mut Vec<u8>,
+) -> Result<&'b [u8], ReadError> {
+    buffer.clear();
+    (source.take(count as u64).read_to_end(buffer)).map_err(unreadable)?;
+    Ok(buffer)
 }
 
 fn malformed(what: &str) -> ReadError {

@@ -4,6 +4,7 @@ use std::fmt;
 use std::io;
 
 use crate::formats::foreign::Span;
+use crate::formats::{HISTORY_BYTES_MAX, VERSION};
 use crate::validate::{At, Inconsistency};
 
 /// An error from reading a history, with its location.
@@ -20,33 +21,52 @@ pub struct ReadError {
 }
 
 /// The reason that a history cannot be read.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub enum ReadErrorKind {
     /// An I/O error occurred.
+    #[error("cannot be read: {0}")]
     Unreadable(io::Error),
     /// It is longer than `formats::HISTORY_BYTES_MAX`.
+    #[error("is longer than {HISTORY_BYTES_MAX} bytes")]
     TooLong,
     /// The file is empty.
+    #[error("is empty: expected a history")]
     Empty,
     /// The format is not recognised.
+    #[error(
+        "is in no known format of histories (hint: name one of jsonl, binary, jepsen-log, edn, \
+         elle-json, porcupine-kv, json-records, csv and polysi)"
+    )]
     Unrecognised,
-    /// It is compressed, or an archive.
-    Compressed {
-        /// A command that prints the unpacked contents.
-        program: &'static str,
-    },
-    /// It is not UTF-8.
+    /// It is compressed, or an archive, whose contents this command prints.
+    #[error("is compressed (hint: {0} | whitewater check - …)")]
+    Compressed(&'static str),
+    /// It is in no encoding that is read.
+    #[error(
+        "expected UTF-8 text, or UTF-16 with a byte order mark, found other bytes (hint: save it as \
+         UTF-8, as iconv -f WINDOWS-1252 -t UTF-8 FILE does with a file from Windows)"
+    )]
     NotText,
     /// It is a Whitewater history of a version this program does not know.
+    #[error(
+        "has format version {found}, and only version {VERSION} is known here (hint: use the \
+         Whitewater that recorded it, or a newer one)"
+    )]
     Version {
         /// The version that the file declares.
         found: String,
     },
     /// The file violates its format.
+    #[error("{0}")]
     Malformed(String),
     /// The file is truncated.
+    #[error("is cut off: {0}")]
     CutOff(String),
     /// A chunk of a binary history fails its checksum.
+    #[error(
+        "chunk {chunk}, events {first} to {}, is damaged: its checksum is wrong",
+        last.map_or("?".to_owned(), |last| last.saturating_sub(1).to_string())
+    )]
     Damaged {
         /// Its number, from 0.
         chunk: usize,
@@ -56,13 +76,25 @@ pub enum ReadErrorKind {
         last: Option<usize>,
     },
     /// Time steps back further than a race between recording threads can explain.
+    #[error(
+        "time steps back by {} here, further than threads that race to a log: the events may be in \
+         another order (hint: sort them by time; or leave the times out, or give every event its \
+         index, where the order of the file is the true one)",
+        Span(*back_ns)
+    )]
     Unordered {
         /// How far time steps back.
         back_ns: u64,
     },
     /// It contradicts itself.
+    #[error("the history contradicts itself: {}", .0.contradiction)]
     Inconsistent(Inconsistency),
     /// The history names no processes, and is inconsistent when read as a single process.
+    #[error(
+        "no operation names a process, so that one, 0, is taken to have called them all; but then {} \
+         (hint: give every operation its process)",
+        .0.contradiction
+    )]
     InconsistentAlone(Box<Inconsistency>),
 }
 
@@ -93,6 +125,14 @@ impl ReadErrorKind {
 }
 
 impl ReadError {
+    /// Names the file, unless it names one.
+    pub(crate) fn in_file(mut self, name: &str) -> Self {
+        if self.file.is_empty() {
+            name.clone_into(&mut self.file);
+        }
+        self
+    }
+
     /// Adapts an inconsistency error for a history that names no processes.
     pub(crate) fn for_single_process(self) -> Self {
         let kind = match self.kind {
@@ -124,66 +164,6 @@ impl fmt::Display for ReadError {
             write!(f, ":{column}")?;
         }
         write!(f, ": {}", self.kind)
-    }
-}
-
-impl fmt::Display for ReadErrorKind {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            ReadErrorKind::Unreadable(error) => write!(f, "cannot be read: {error}"),
-            ReadErrorKind::TooLong => {
-                write!(
-                    f,
-                    "is longer than {} bytes",
-                    crate::formats::HISTORY_BYTES_MAX
-                )
-            }
-            ReadErrorKind::Empty => f.write_str("is empty: expected a history"),
-            ReadErrorKind::Unrecognised => f.write_str(
-                "is in no known format of histories \
-                 (hint: name one of jsonl, binary, jepsen-log, edn, elle-json, porcupine-kv, \
-                 json-records, csv and polysi)",
-            ),
-            ReadErrorKind::Compressed { program } => {
-                write!(f, "is compressed (hint: {program} | whitewater check - …)")
-            }
-            ReadErrorKind::NotText => f.write_str(
-                "expected UTF-8 text, found other bytes \
-                 (hint: iconv -f WINDOWS-1252 -t UTF-8 FILE | whitewater check - …)",
-            ),
-            ReadErrorKind::Version { found } => write!(
-                f,
-                "has format version {found}, and only version {} is known here \
-                 (hint: use the Whitewater that recorded it, or a newer one)",
-                super::VERSION,
-            ),
-            ReadErrorKind::Malformed(what) => f.write_str(what),
-            ReadErrorKind::CutOff(what) => write!(f, "is cut off: {what}"),
-            ReadErrorKind::Damaged { chunk, first, last } => {
-                write!(f, "chunk {chunk}, events {first} to ")?;
-                match last {
-                    Some(last) => write!(f, "{}", last.saturating_sub(1))?,
-                    None => f.write_str("?")?,
-                }
-                f.write_str(", is damaged: its checksum is wrong")
-            }
-            ReadErrorKind::Unordered { back_ns } => write!(
-                f,
-                "time steps back by {} here, further than threads that race to a log: the events may be in \
-                 another order (hint: sort them by time; or leave the times out, or give every event \
-                 its index, where the order of the file is the true one)",
-                Span(*back_ns)
-            ),
-            ReadErrorKind::Inconsistent(Inconsistency { contradiction, .. }) => {
-                write!(f, "the history contradicts itself: {contradiction}")
-            }
-            ReadErrorKind::InconsistentAlone(alone) => write!(
-                f,
-                "no operation names a process, so that one, 0, is taken to have called them all; but \
-                 then {} (hint: give every operation its process)",
-                alone.contradiction
-            ),
-        }
     }
 }
 

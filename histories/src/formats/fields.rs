@@ -1,6 +1,5 @@
 //! Builds events from parsed fields, for all text formats.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::error::{ReadError, ReadErrorKind};
@@ -14,8 +13,9 @@ use crate::kafka::{self, REBALANCE_LOG, SEEK_TO_BEGINNING};
 use crate::position::{Annotation, Position};
 use crate::value::Value;
 
-/// Names of unknown fields are no longer collected once there are this many.
+/// A message names this many unknown fields, and a history may have so many.
 const UNKNOWN_MAX: usize = 20;
+const EXTRAS_MAX: usize = 1_000;
 
 pub(super) const ABRIDGED: &str = "expected a value that is not abridged, found `...` (hint: print \
                                    the history with *print-length* set to nil)";
@@ -52,24 +52,58 @@ pub(crate) struct Fields {
     pub stale: Option<Value>,
     /// Jepsen's `:final?`.
     pub is_final: Option<Value>,
-    /// Whether the value was written as a keyword, such as `:timed-out`.
-    pub value_is_keyword: bool,
     /// What the value's EDN had in it.
     pub marks: Marks,
     /// The fields that are appended to the value, with their names.
     pub appended: Vec<(Value, Value)>,
-    /// The names of unknown fields.
-    pub unknown: Vec<String>,
-    /// The first field that was set twice, as its format writes it.
-    pub repeated: Option<String>,
+    /// The unknown fields.
+    pub unknown: Vec<(String, Value)>,
+}
+
+/// A field that the standard names leave out.
+#[derive(Debug, Clone)]
+pub(crate) struct Extra {
+    pub name: String,
+    first: Value,
+    pub varies: bool,
+    /// The number of events of clients that have it, and whether an invocation does.
+    pub count: usize,
+    pub is_asked: bool,
 }
 
 impl Fields {
-    /// Sets a field. For an unknown field, records only the name.
-    pub(crate) fn set(&mut self, style: Style, name: &str, value: Value) {
+    /// Takes the values out of a row that begins at this line and column.
+    pub(crate) fn of(
+        row: &mut Value,
+        line: u32,
+        column: Option<u32>,
+        marks: Marks,
+        style: Style,
+    ) -> Result<Self, ReadError> {
+        let mut fields = Fields {
+            line,
+            column,
+            marks,
+            ..Fields::default()
+        };
+        if let Value::Map(members) = row {
+            for (name, value) in members {
+                if let Some(name) = name.as_text()
+                    && fields.set(style, name, std::mem::take(value)).is_some()
+                {
+                    let name = style.quote(name);
+                    return Err(fields.malformed(format!("expected {name} once, found it twice")));
+                }
+            }
+        }
+        Ok(fields)
+    }
+
+    /// Sets a field, and returns the value that a known one had.
+    pub(crate) fn set(&mut self, style: Style, name: &str, value: Value) -> Option<Value> {
         let field = match name {
             // Jepsen's records hold -1 until they are stamped.
-            "index" | "time" if style == Style::Edn && value == Value::Int(-1) => return,
+            "index" | "time" if style == Style::Edn && value == Value::Int(-1) => return None,
             "index" => &mut self.index,
             "time" => &mut self.time,
             "process" => &mut self.process,
@@ -79,26 +113,21 @@ impl Fields {
             "value" => &mut self.value,
             "node" if !matches!(value, Value::List(_) | Value::Map(_)) => &mut self.node,
             "error" => &mut self.error,
-            REBALANCE_LOG | SEEK_TO_BEGINNING => return self.appended.push((name.into(), value)),
+            REBALANCE_LOG | SEEK_TO_BEGINNING => {
+                self.appended.push((name.into(), value));
+                return None;
+            }
             "path" if value.as_text().is_none() => &mut self.path,
             "position" if is_position(&value) => &mut self.position,
             "as_of" if is_position(&value) => &mut self.as_of,
             "stale" if matches!(value, Value::Bool(_) | Value::Nil) => &mut self.stale,
             "final?" => &mut self.is_final,
-            _ => return self.unknown.push(name.to_owned()),
+            _ => {
+                self.unknown.push((name.to_owned(), value));
+                return None;
+            }
         };
-        if field.replace(value).is_some() {
-            self.repeated.get_or_insert_with(|| style.quote(name));
-        }
-    }
-
-    /// Refuses a field that was set twice. Call it after parsing, so that a torn line is reported
-    /// as torn.
-    pub(crate) fn refuse_repeats(&self) -> Result<(), ReadError> {
-        match &self.repeated {
-            Some(name) => Err(self.malformed(format!("expected {name} once, found it twice"))),
-            None => Ok(()),
-        }
+        field.replace(value)
     }
 
     /// Returns the event's position in the system's log, and whether it is marked as final.
@@ -136,7 +165,7 @@ impl Style {
 
 /// Builds a history one event at a time.
 pub(crate) struct HistoryBuilder {
-    style: Style,
+    pub style: Style,
     events: Events,
     cache: Box<InternCache>,
     /// Whether the events have explicit indexes. Either all do or none, and likewise for times.
@@ -145,7 +174,7 @@ pub(crate) struct HistoryBuilder {
     /// Whether the operations omit their process, as in some of Elle's examples. They are then
     /// read as sequential calls by one process.
     anonymous: Option<bool>,
-    unknown: BTreeSet<String>,
+    extras: Vec<Extra>,
     has_sets: bool,
 }
 
@@ -158,7 +187,7 @@ impl HistoryBuilder {
             indexed: None,
             timed: None,
             anonymous: None,
-            unknown: BTreeSet::new(),
+            extras: Vec::new(),
             has_sets: false,
         }
     }
@@ -193,16 +222,17 @@ impl HistoryBuilder {
     /// Fails if a required field is missing or a field has the wrong type.
     pub(crate) fn push(&mut self, mut fields: Fields) -> Result<Event, ReadError> {
         if fields.kind.is_none() && !fields.unknown.is_empty() {
-            fields.unknown.truncate(UNKNOWN_MAX);
+            let names = fields
+                .unknown
+                .iter()
+                .take(UNKNOWN_MAX)
+                .map(|(name, _)| &**name);
             return Err(fields.malformed(format!(
                 "expected an event with {}, found the fields {} (hint: a history is a sequence of \
                  events, with nothing around it)",
                 self.style.quote("type"),
-                fields.unknown.join(", ")
+                Vec::from_iter(names).join(", ")
             )));
-        }
-        if self.unknown.len() < UNKNOWN_MAX {
-            self.unknown.append(&mut fields.unknown.drain(..).collect());
         }
         match self.event(&mut fields) {
             // The missing elements would look lost.
@@ -210,13 +240,47 @@ impl HistoryBuilder {
                 Err(fields.malformed(ABRIDGED.to_owned()))
             }
             Ok(event) => {
-                self.has_sets |= fields.marks.has_set && event.process != Process::Nemesis;
+                let (is_client, is_asked) = (
+                    event.process != Process::Nemesis,
+                    event.kind == EventType::Invoke,
+                );
+                self.has_sets |= fields.marks.has_set && is_client;
+                for (name, first) in fields.unknown.drain(..).filter(|_| is_client) {
+                    if !self.note(Extra {
+                        name,
+                        first,
+                        varies: false,
+                        count: 1,
+                        is_asked,
+                    }) {
+                        let what =
+                            format!("the events have more than {EXTRAS_MAX} different fields");
+                        return Err(ReadErrorKind::Malformed(what).nowhere());
+                    }
+                }
                 self.events
                     .push_with_line(&event, fields.annotation(), fields.line);
                 Ok(event)
             }
             Err(kind) => Err(fields.locate(kind)),
         }
+    }
+
+    /// Returns false if there are too many.
+    fn note(&mut self, extra: Extra) -> bool {
+        match self
+            .extras
+            .iter_mut()
+            .find(|known| known.name == extra.name)
+        {
+            Some(known) => {
+                known.varies |= extra.varies || known.first != extra.first;
+                (known.count, known.is_asked) =
+                    (known.count + extra.count, known.is_asked || extra.is_asked);
+            }
+            None => self.extras.push(extra),
+        }
+        self.extras.len() <= EXTRAS_MAX
     }
 
     /// Adds the first line of `text` by the fast path and returns its length, with the line ending.
@@ -264,7 +328,9 @@ impl HistoryBuilder {
             }
             *mine = mine.or(others);
         }
-        self.unknown.append(&mut other.unknown);
+        if !other.extras.into_iter().all(|extra| self.note(extra)) {
+            return false;
+        }
         self.has_sets |= other.has_sets;
         if other.indexed == Some(false) {
             other.events.number_from(self.events.len() as u64);
@@ -280,18 +346,26 @@ impl HistoryBuilder {
         self.events.reserve(events);
     }
 
-    pub(crate) fn events_len(&self) -> usize {
-        self.events.len()
-    }
-
     /// Returns the events so far.
     pub(crate) fn events(&self) -> &Events {
         &self.events
     }
 
-    /// Returns the unvalidated events and the names of unknown fields.
-    pub(crate) fn into_events(self) -> (Events, Vec<String>) {
-        (self.events, self.unknown.into_iter().collect())
+    /// Returns the unvalidated history.
+    pub(crate) fn into_history(mut self) -> History {
+        self.extras.sort_by(|one, other| one.name.cmp(&other.name));
+        let names = self
+            .extras
+            .iter()
+            .take(UNKNOWN_MAX)
+            .map(|it| it.name.clone());
+        let passed_over = names.collect();
+        self.events.extras = self.extras;
+        History {
+            events: self.events,
+            passed_over,
+            ..History::default()
+        }
     }
 
     /// Whether the events so far have both index and time.
@@ -306,15 +380,11 @@ impl HistoryBuilder {
             processes: self.anonymous != Some(true),
         };
         let (has_sets, style) = (self.has_sets, self.style);
-        let (events, unknown) = self.into_events();
-        let mut history = History {
-            events,
-            passed_over: unknown,
-            ..History::default()
-        };
+        let mut history = self.into_history();
+        let extras = std::mem::take(&mut history.events.extras);
         match foreign::repair_and_validate(&mut history, present, style) {
             Ok(()) => {
-                history.events.has_sets = has_sets;
+                (history.events.has_sets, history.events.extras) = (has_sets, extras);
                 Ok(history)
             }
             Err(error) if !present.processes => Err(error.for_single_process()),
@@ -336,7 +406,7 @@ impl HistoryBuilder {
         let mut error = fields.error.take().filter(|error| !error.is_nil());
         // Jepsen's clients used to put the reason where the result would be: `:timed-out`.
         let unsuccessful = matches!(kind, EventType::Fail | EventType::Info);
-        if fields.value_is_keyword && unsuccessful && process != Process::Nemesis {
+        if fields.marks.is_keyword && unsuccessful && process != Process::Nemesis {
             let reason = std::mem::take(&mut value);
             error.get_or_insert(reason);
         }

@@ -62,7 +62,6 @@ pub(crate) fn repair_and_validate(
             }
             Contradiction::TimeGoesBack { .. } => Some(repair_times(events, present.indexes)?),
             Contradiction::IndexGoesBack { .. } => Some(sort_by_index(events)?),
-            Contradiction::StillOpen { .. } if !present.processes => assign_processes(events),
             Contradiction::StillOpen { .. } => lift_drains(events),
             // New invocations would hide the order of the indexes.
             Contradiction::NotInvoked { .. } if !is_by_index(events) => {
@@ -180,57 +179,6 @@ fn sort_by_index(events: &mut Events) -> Result<String, ReadError> {
 
 fn is_by_index(events: &Events) -> bool {
     (1..events.len()).all(|at| events.index(at - 1) < events.index(at))
-}
-
-/// Assigns processes to overlapping operations that have none. A completion matches the only open
-/// operation with its name, or with its name and value. Returns `None` if there is no unique match.
-fn assign_processes(events: &mut Events) -> Option<String> {
-    // The position of each process's open invocation.
-    let mut open: Vec<Option<usize>> = Vec::new();
-    let mut named = Vec::with_capacity(events.len());
-    for position in 0..events.len() {
-        if events.process(position) == Process::Nemesis {
-            named.push(None);
-            continue;
-        }
-        let process = if events.kinds[position] == EventType::Invoke {
-            let free = open.iter().position(Option::is_none);
-            free.unwrap_or_else(|| {
-                open.push(None);
-                open.len() - 1
-            })
-        } else {
-            matching_process(events, &open, position)?
-        };
-        let begins = events.kinds[position] == EventType::Invoke;
-        open[process] = begins.then_some(position);
-        named.push(Some(process as u64));
-    }
-    for (position, process) in named.into_iter().enumerate() {
-        if let Some(process) = process {
-            events.slots[position] = events.processes.client_slot(process);
-        }
-    }
-    let note = "operations overlap and name no process: each end is taken for that of the one \
-                operation under way that has its name, or its value too";
-    Some(note.to_owned())
-}
-
-/// Returns the process whose operation `end` completes, if the match is unique.
-fn matching_process(events: &Events, open: &[Option<usize>], end: usize) -> Option<usize> {
-    let of_name = |(process, begun): (usize, &Option<usize>)| {
-        let begun = (*begun)?;
-        (events.fs[begun] == events.fs[end]).then_some((process, begun))
-    };
-    let candidates: Vec<(usize, usize)> = open.iter().enumerate().filter_map(of_name).collect();
-    let of_value = candidates
-        .iter()
-        .filter(|(_, begun)| events.values[*begun] == events.values[end]);
-    let of_value: Vec<&(usize, usize)> = of_value.collect();
-    match (&candidates[..], &of_value[..]) {
-        ([(process, _)], _) | (_, [(process, _)]) => Some(*process),
-        _ => None,
-    }
 }
 
 /// Inserts an invocation just before each completion, if the history has only completions.

@@ -10,13 +10,11 @@
 //! damaged operation is an error. The log's timestamps are not useful: line order is event order.
 
 use std::borrow::Cow;
-use std::io::Read;
 
-use super::blocks::each_line;
 use super::error::{ReadError, ReadErrorKind, column};
 use super::fields::{Fields, HistoryBuilder, Style};
 use crate::drains::EXHAUSTED;
-use crate::edn::Reader;
+use crate::edn::{Marks, Reader};
 use crate::envelope::without_colours;
 use crate::event::{Event, EventType};
 use crate::history::{FailedCas, History};
@@ -33,39 +31,41 @@ const PREFIX_WORDS_MAX: usize = 64;
 const NEMESIS: &str = ":nemesis";
 
 /// Reads the operations of a log. In this format, a failed `cas` observed a different value.
-pub(super) fn read(source: impl Read) -> Result<History, ReadError> {
+/// Unless the text `is_exact`, it has lost bytes.
+pub(super) fn read(text: &str, is_exact: bool) -> Result<History, ReadError> {
     let mut builder = HistoryBuilder::new(Style::Edn);
     let (mut operations, mut has_comments, mut has_processes) = (0, false, false);
-    each_line(source, |number, bytes| {
-        // Unrelated lines may quote a server's output in any encoding.
-        let text = String::from_utf8_lossy(bytes);
-        let line = &*plain(&text);
-        let may_be_quoted = |kind: &str, f: &str| {
-            !has_processes || kind == ":invoke" || builder.events().symbol(f).is_some()
-        };
-        let Some(start) = operation_start(line, may_be_quoted) else {
-            return Ok(());
-        };
-        if is_comment(line) {
-            has_comments = true;
-            return Ok(());
-        }
-        if matches!(text, Cow::Owned(_)) {
-            return Err(ReadErrorKind::NotText.at_line(number as usize));
-        }
-        operations += 1;
-        let mut fields = operation(line, start, number)?;
-        has_processes |= fields.process.as_ref().and_then(Value::as_int).is_some();
-        builder.assign_process(&mut fields)?;
-        let event = builder.push(fields)?;
-        let is_whole = line.ends_with('\n') || is_pasted(line, start);
-        if !is_whole && !is_certainly_complete(&line[start..], &event, &builder) {
-            let what = "the last line has no newline at its end, so that its value may be \
+    (1..)
+        .zip(crate::patterns::lines(text))
+        .try_for_each(|(number, line)| {
+            let line = &*plain(line);
+            let may_be_quoted = |kind: &str, f: &str| {
+                !has_processes || kind == ":invoke" || builder.events().symbol(f).is_some()
+            };
+            let Some(start) = operation_start(line, may_be_quoted) else {
+                return Ok(());
+            };
+            if is_comment(line) {
+                has_comments = true;
+                return Ok(());
+            }
+            // Unrelated lines may quote a server's output in any encoding.
+            if !is_exact && line.contains(char::REPLACEMENT_CHARACTER) {
+                return Err(ReadErrorKind::NotText.at_line(number as usize));
+            }
+            operations += 1;
+            let mut fields = operation(line, start, number)?;
+            has_processes |= fields.process.as_ref().and_then(Value::as_int).is_some();
+            builder.assign_process(&mut fields)?;
+            let event = builder.push(fields)?;
+            let is_whole = line.ends_with('\n') || is_pasted(line, start);
+            if !is_whole && !is_certainly_complete(&line[start..], &event, &builder) {
+                let what = "the last line has no newline at its end, so that its value may be \
                         incomplete (hint: append a newline if the file is whole)";
-            return Err(ReadErrorKind::CutOff(what.to_owned()).at_line(number as usize));
-        }
-        Ok(())
-    })?;
+                return Err(ReadErrorKind::CutOff(what.to_owned()).at_line(number as usize));
+            }
+            Ok(())
+        })?;
     if operations == 0 {
         let what = "has no operations: expected lines such as `INFO  jepsen.util - 0\\t:invoke\\t\
                     :read\\tnil`";
@@ -186,7 +186,7 @@ fn operation(line: &str, start: usize, number: u32) -> Result<Fields, ReadError>
     fields.kind = Some(reader.value().map_err(failed)?);
     fields.f = Some(reader.value().map_err(failed)?);
     let at = reader.offset();
-    fields.value_is_keyword = reader.peek().map_err(failed)? == Some(b':');
+    let is_keyword = reader.peek().map_err(failed)? == Some(b':');
     if text.starts_with(NEMESIS) && reader.peek().map_err(failed)?.is_some() {
         // Nemesis values are meant for humans and are not always valid EDN.
         let raw_value = &text[at..];
@@ -196,7 +196,10 @@ fn operation(line: &str, start: usize, number: u32) -> Result<Fields, ReadError>
         return Ok(fields);
     }
     fields.value = Some(reader.marked_value().map_err(failed)?);
-    fields.marks = reader.marks;
+    fields.marks = Marks {
+        is_keyword,
+        ..reader.marks
+    };
     let rest = &text[reader.offset()..];
     if rest.trim_ascii().is_empty() {
         return Ok(fields);

@@ -61,6 +61,17 @@ pub(super) fn restarts_indexes<C: Eq + Hash>(
     seams(indexes).any(|(before, after)| before.saturating_sub(after) > 1)
 }
 
+/// Returns true if there are no times or indexes, and no client has an event after another's first.
+pub(super) fn is_in_pieces(events: &Events) -> bool {
+    let changes = events.slots.windows(2).filter(|pair| pair[0] != pair[1]);
+    (events.processes.len() > 1 && events.nemesis.is_empty() && !events.lacks_invocations)
+        && changes.take(events.processes.len()).count() < events.processes.len()
+        && match &events.origin {
+            Some(origin) => origin.order == Some(super::records::Order::File),
+            None => matches!(events.naming, Naming::Lines) && !events.is_timed(),
+        }
+}
+
 /// Returns true if time steps back at a seam.
 fn has_seam(events: &Events) -> bool {
     seams(stamps(events, |at| events.times[at])).any(|(before, after)| after < before)

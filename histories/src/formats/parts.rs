@@ -94,7 +94,7 @@ impl Parts {
     /// Panics if `number` is not below [`Parts::count`].
     pub fn read(&mut self, number: usize) -> Result<History, ReadError> {
         self.select(self.parts[number].clone())
-            .map_err(|error| in_file(&self.name, error))
+            .map_err(|error| error.in_file(&self.name))
     }
 
     fn select(&mut self, keys: Range<usize>) -> Result<History, ReadError> {
@@ -147,13 +147,6 @@ impl Parts {
             keys: first..end,
             nemesis: before..outline.len(),
         });
-    }
-}
-
-fn in_file(name: &str, error: ReadError) -> ReadError {
-    ReadError {
-        file: name.to_owned(),
-        ..error
     }
 }
 

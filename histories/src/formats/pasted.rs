@@ -23,9 +23,8 @@ pub(super) fn may_cause(error: &ReadErrorKind) -> bool {
     )
 }
 
-/// Returns the cleaned text, or `None` if it is unchanged or not UTF-8.
-pub(super) fn plain(bytes: &[u8]) -> Option<String> {
-    let text = str::from_utf8(bytes).ok()?;
+/// Returns the cleaned text, or `None` if it is unchanged.
+pub(super) fn plain(text: &str) -> Option<String> {
     let is_fence = |line: &str| line.trim_start().starts_with(FENCE);
     // With more or fewer fences, it is not certain which side of them has the history.
     let is_fenced = lines(text).filter(|line| is_fence(line)).count() == 2;

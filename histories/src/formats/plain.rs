@@ -2,35 +2,15 @@
 //! integer numbers and ASCII strings without escapes. All other lines, including invalid ones, go
 //! to the exact readers. The fast path may reject any line, but must be correct when it accepts.
 
-mod edn;
-mod json;
+mod event;
 mod line;
 
 use super::fields::Style;
 use crate::event::EventType;
 use crate::events::{Events, Packed, Symbol};
 use crate::position::Position;
-use line::{Line, Text};
-
-/// One bit flag per field.
-const INDEX: u16 = 1;
-const TIME: u16 = 1 << 1;
-const PROCESS: u16 = 1 << 2;
-const TYPE: u16 = 1 << 3;
-const F: u16 = 1 << 4;
-const KEY: u16 = 1 << 5;
-const VALUE: u16 = 1 << 6;
-const NODE: u16 = 1 << 7;
-const ERROR: u16 = 1 << 8;
-const PATH: u16 = 1 << 9;
-const POSITION: u16 = 1 << 10;
-const AS_OF: u16 = 1 << 11;
-const STALE: u16 = 1 << 12;
-/// The required fields.
-const REQUIRED: u16 = PROCESS | TYPE | F;
-
-/// Lists nested deeper than this go to the exact reader.
-const LIST_DEPTH_MAX: usize = 8;
+use event::Reader;
+use line::Text;
 
 /// A parsed plain line, with its names and values interned.
 pub(crate) struct PlainEvent {
@@ -76,18 +56,17 @@ pub(crate) fn read(
     events: &mut Events,
     cache: &mut InternCache,
 ) -> Option<(PlainEvent, usize)> {
-    let mut line = Line { text, at: 0 };
     let (path_start, list_start) = (events.path_nodes.len(), events.table.begin());
     let event = match style {
-        Style::Json => json::event(&mut line, events, cache),
-        Style::Edn => edn::event(&mut line, events, cache),
+        Style::Json => Reader::<false>::read(text, events, cache),
+        Style::Edn => Reader::<true>::read(text, events, cache),
     };
     if event.is_none() {
         // Roll back any partial path or list.
         events.path_nodes.truncate(path_start);
         events.table.discard_list(list_start);
     }
-    Some((event?, line.at))
+    event
 }
 
 /// A direct-mapped cache of names and strings of up to seven bytes, keyed by their bytes as an

@@ -1,53 +1,59 @@
-//! Reads logs with any names for their fields: one record for each operation, or two events.
+//! Reads the files of a history. They may have any names for their fields: one record for each
+//! operation, or two events.
 //!
 //! ```text
 //! {"ClientId":0,"Input":{"Op":"put","Key":"a","Value":"1"},"Call":10,"Output":{},"Return":20}
 //! ```
 //!
-//! `logged` removes a logger's envelope. `json`, `edn` and `csv` yield rows as maps, and `shape` tells records, events and metadata apart.
-//! `roles` finds what each field stands for. `pairs` matches events, which then count as one record.
-//! `table` makes an operation of each record, and `timeline` sorts their calls and returns.
+//! `logged` removes a logger's envelope. `json`, `edn` and `csv` yield rows as maps. `standard` takes
+//! those with Jepsen's names. For all others, `shape` tells records, events and metadata apart, and
+//! `columns` finds what each field stands for. `pairs` matches events, which then count as one
+//! `record`. `table` makes an operation of each, `ledger` accounts for the fields that are left, and
+//! `timeline` sorts the calls and returns.
 
-mod batches;
 mod calls;
+mod columns;
 mod csv;
-mod edn;
-mod guesses;
+pub(super) mod edn;
 mod json;
+mod ledger;
 mod literals;
 mod logged;
 mod mapping;
 mod metadata;
 mod names;
+mod origin;
 mod outcomes;
 mod pairs;
-mod roles;
-mod screening;
+mod record;
 mod shape;
-pub(super) mod standard;
+pub(crate) mod standard;
 mod successes;
-mod suspects;
 mod table;
 mod timeline;
 mod times;
 mod unwritten;
+mod weights;
 mod whole;
 
 use std::borrow::Cow;
-use std::collections::HashMap;
-use std::path::Path;
 use std::sync::Arc;
 
 use super::error::{ReadError, ReadErrorKind};
-use super::{BYTE_ORDER_MARK, Format, Opened, polysi, wrapping};
+use super::input::decode;
+pub use super::input::{Input, PREAMBLE_BYTES_MAX, is_binary};
+use super::{Format, binary, format_of, jepsen_log, joined, jsonl, pasted, polysi};
+use crate::edn::Marks;
 use crate::history::History;
-use crate::scanner::SyntaxError;
+use crate::scanner::{SyntaxDeviations, SyntaxError};
 use crate::value::Value;
-pub use guesses::Guess;
 pub use mapping::Mapping;
+pub use origin::{Guess, Order, Origin};
 pub(crate) use outcomes::hints_at_failure;
-pub use screening::{PREAMBLE_BYTES_MAX, is_binary};
-use table::{Row, Table};
+use table::Table;
+
+/// A history, with its format unless it has a [`Layout`].
+type Read = Result<(History, Option<Format>), ReadError>;
 
 /// A format whose fields are mapped, or that lists the steps of transactions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, strum::IntoStaticStr)]
@@ -71,55 +77,28 @@ impl Layout {
     }
 }
 
-/// What is known of a history that was read in a [`Layout`].
-#[derive(Debug, Clone, Default)]
-#[non_exhaustive]
-pub struct Origin {
-    /// What was assumed in reading it.
-    pub assumptions: Vec<String>,
-    /// Whether its processes are not the real clients, which were unnamed or overlapped themselves.
-    pub lacks_sessions: bool,
-    /// Whether its reads and writes carry versions.
-    pub has_versions: bool,
-    /// What its rows were taken for, and the role of each field.
-    pub reading: Option<String>,
-    /// The initial value that its metadata gives.
-    pub initial: Option<Value>,
-    /// What had to be guessed, each with the indexes of the invocations that it is about.
-    pub guesses: guesses::Guessed,
-    /// The outputs that [`Guess::Timeout`] is about, by the indexes of their invocations.
-    pub withheld_outputs: HashMap<u64, Value>,
-    /// Whether its events have another order than in the files.
-    is_reordered: bool,
-    files: Vec<String>,
-    /// The file of each event, if there are several.
-    file_of: Vec<u32>,
-    literals: HashMap<u64, String>,
-}
-
-impl Origin {
-    /// Returns the name of the file that the event with this index is from.
-    pub fn file(&self, index: u64) -> &str {
-        let number = self.file_of.get(index as usize).copied().unwrap_or(0);
-        self.files.get(number as usize).map_or("", String::as_str)
-    }
-}
-
-impl History {
-    /// Returns what is known of it, if it was read in a [`Layout`].
-    pub fn origin(&self) -> Option<Arc<Origin>> {
-        self.events.origin.clone()
-    }
-}
-
 /// The text of one file.
 struct Text<'a> {
     name: String,
     text: Cow<'a, str>,
-    layout: Layout,
-    /// Whether it is a logger's output that only a clock of whole seconds puts in order.
+    /// `None` if it has a [`Format`].
+    layout: Option<Layout>,
+    /// Whether it is a logger's output with times, and whether only such of whole seconds put it in order.
+    has_stamps: bool,
     is_coarse: bool,
 }
+
+/// A record, an event or metadata, as a file has it.
+struct Row<'a> {
+    record: &'a mut Value,
+    line: u32,
+    column: u32,
+    /// For a table: the cells that lost spaces, although its header has no padding.
+    trimmed: &'a [Value],
+    marks: Marks,
+}
+
+type AddRow<'f> = dyn FnMut(&mut Row<'_>) -> Result<(), ReadError> + 'f;
 
 /// What a file has around its rows.
 #[derive(Default)]
@@ -131,225 +110,287 @@ struct Surroundings {
     members: Vec<(Value, Value)>,
     /// The number of arrays of rows, with or without a name.
     lists: usize,
+    deviations: SyntaxDeviations,
 }
 
-impl<'a> Text<'a> {
-    fn new(name: String, text: Cow<'a, str>, layout: Layout) -> Self {
+impl Text<'_> {
+    /// Returns the same file with another text.
+    fn with<'t>(&self, text: Cow<'t, str>) -> Text<'t> {
+        let name = self.name.clone();
         Text {
             name,
             text,
-            layout,
-            is_coarse: false,
-        }
-    }
-
-    /// Returns the same file with another text.
-    fn with<'t>(&self, text: Cow<'t, str>) -> Text<'t> {
-        Text {
-            name: self.name.clone(),
-            text,
-            layout: self.layout,
-            is_coarse: self.is_coarse,
+            ..*self
         }
     }
 
     /// Passes each row to `add`.
-    fn rows(
-        &self,
-        mapping: &Mapping,
-        add: &mut dyn FnMut(Row<'_>) -> basics::Result<()>,
-    ) -> Result<Surroundings, ReadError> {
+    fn rows(&self, mapping: &Mapping, add: &mut AddRow<'_>) -> Result<Surroundings, ReadError> {
         match self.layout {
-            Layout::Csv => csv::read(self.content(), mapping, add),
-            _ if self.is_edn() => edn::read(self.content(), mapping, add),
-            _ => json::read(self.content(), mapping, add),
+            Some(Layout::Csv) => csv::read(&self.text, mapping, add),
+            _ if self.is_edn() => edn::read(&self.text, mapping, add),
+            _ => json::read(&self.text, mapping, add),
         }
     }
 
     fn is_edn(&self) -> bool {
-        matches!(
-            super::detect(self.text.as_bytes()),
-            Ok(Format::Edn | Format::PorcupineKv)
-        )
-    }
-
-    fn content(&self) -> &str {
-        self.text.trim_start_matches('\u{feff}')
+        format_of(self.text.as_bytes()).is_ok_and(Format::is_edn)
     }
 
     fn blame(&self, error: ReadError) -> ReadError {
-        let file = self.name.clone();
-        ReadError { file, ..error }
+        error.in_file(&self.name)
     }
 }
 
-/// Reads the files as one history. If `layout` is `None` it is detected, and a single file may
-/// also be in any [`Format`], which is then returned.
+/// Reads the files as one history. A single one may be in any [`Format`], which is then returned.
 ///
 /// # Errors
 ///
 /// Fails if a file cannot be read, or if the meaning of a field is in doubt. The error names the
 /// file, the line and the option that settles it.
-pub fn open(
-    paths: &[impl AsRef<Path>],
-    layout: Option<Layout>,
-    mapping: &Mapping,
-) -> Result<(History, Option<Format>), ReadError> {
-    let (mut texts, mut notes) = (Vec::new(), Vec::new());
-    for path in paths.iter().map(AsRef::as_ref) {
-        let name = path.display().to_string();
-        let blame = |error| ReadError {
-            file: name.clone(),
-            ..error
-        };
-        let ending = path.extension().unwrap_or_default().to_ascii_lowercase();
-        if ["xlsx", "xls", "ods"].iter().any(|it| ending == *it) {
-            return Err(blame(malformed("is a workbook (hint: save it as CSV)")));
-        }
-        let is_table = ending == "csv" || ending == "tsv";
-        let file =
-            Opened::new(path).and_then(|it| it.screened(layout.is_some() || is_table, mapping));
-        let mut file = file.and_then(Opened::unwrapped).map_err(blame)?;
-        let (mut is_merged, mut is_coarse) = (false, false);
-        // A row that has a time and then JSON looks like a logger's line.
-        let has_header = || detect(file.beginning(), mapping, false) == Some(Layout::Csv);
-        if !is_table && logged::is_logged(file.beginning(), mapping) && !has_header() {
-            let all = file.all().map_err(blame)?;
-            let log = logged::unwrap(&all, mapping, paths.len() == 1).map_err(blame)?;
-            let (bytes, rest, note) = (log.lines, None, log.note);
-            file = Opened { path, bytes, rest };
-            (is_merged, is_coarse) = (log.is_merged, log.is_coarse);
-            notes.push(match paths.len() {
-                1 => note,
-                _ => format!("{name}: {note}"),
-            });
-        }
-        let is_alone = paths.len() == 1 && !mapping.is_given() && !is_merged;
-        let has_fields = !is_alone && standard::mappable(file.beginning()).is_some();
-        let layout = layout.or_else(|| detect(file.beginning(), mapping, is_table));
-        match layout.or(has_fields.then_some(Layout::JsonRecords)) {
-            // A client may have stopped before its first operation.
-            _ if paths.len() > 1
-                && matches!(file.beginning().trim_ascii(), b"" | b"[]" | b"null") => {}
-            Some(layout) => {
-                let text = decode(file.all().map_err(blame)?.into(), layout);
-                let text = text.map_err(blame)?;
-                texts.push(Text {
-                    name,
-                    text,
-                    layout,
-                    is_coarse,
-                });
-            }
-            None if is_alone => {
-                let (mut history, format) = file.read(None, mapping).map_err(blame)?;
-                history.events.notes.extend(notes);
-                return Ok((history, Some(format)));
-            }
-            None => {
-                return Err(blame(malformed(
-                    "has no fields to map, and no times to merge it by (hint: name only your own \
-                     logs in JSON, EDN or CSV; a history with Whitewater's header and a text log \
-                     of Jepsen stand alone)",
-                )));
-            }
+pub fn read(inputs: &[Input], mapping: &Mapping) -> Read {
+    if let [input] = inputs {
+        return read_one(input, mapping).map_err(|error| error.in_file(&input.name));
+    }
+    let bytes = inputs
+        .iter()
+        .map(|it| it.bytes().map_err(|error| error.in_file(&it.name)));
+    let (bytes, mut texts, mut notes) = (
+        bytes.collect::<Result<Vec<_>, _>>()?,
+        Vec::new(),
+        Vec::new(),
+    );
+    for (input, bytes) in inputs.iter().zip(&bytes) {
+        // A client may have stopped before its first operation.
+        if !matches!(bytes.trim_ascii(), b"" | b"[]" | b"null") {
+            let (text, note) = classify(input, decode(bytes), false, mapping)
+                .map_err(|it| it.in_file(&input.name))?;
+            notes.extend(note.map(|note| format!("{}: {note}", input.name)));
+            texts.push(text);
         }
     }
-    let mut history = read_texts(&mut texts, mapping)?;
+    let mut history = read_texts(&texts, mapping)?;
     history.events.notes.extend(notes);
     Ok((history, None))
 }
 
-/// Reads one file in this format. If it has other fields than the standard ones, they are mapped.
-///
-/// # Errors
-///
-/// As [`open`].
-pub fn open_as(
-    path: &Path,
-    format: Option<Format>,
-    mapping: &Mapping,
-) -> Result<(History, Format), ReadError> {
-    let file = Opened::new(path).and_then(|file| file.screened(format.is_some(), mapping));
-    let read = file.and_then(|file| file.read(format, mapping));
-    read.map_err(|error| ReadError {
-        file: path.display().to_string(),
-        ..error
-    })
-}
-
-/// Reads one history from memory. Error messages refer to it as `name`.
-///
-/// # Errors
-///
-/// As [`open`].
-pub fn read(
-    name: &str,
-    bytes: &[u8],
-    layout: Layout,
-    mapping: &Mapping,
-) -> Result<History, ReadError> {
-    let name = name.to_owned();
-    let bytes = match wrapping::is_wrapped(bytes) {
-        true => wrapping::unwrap(bytes).map(Cow::Owned),
-        false => Ok(Cow::Borrowed(bytes)),
+fn read_one(input: &Input, mapping: &Mapping) -> Read {
+    if mapping
+        .format
+        .map_or(input.is_binary_history(), |it| it == Format::Binary)
+    {
+        let (source, length) = input.reader()?;
+        mapping
+            .keeps_standard()
+            .then_some(())
+            .ok_or_else(unmappable)?;
+        return standard::accept(binary::read(source, length)?, Format::Binary, mapping);
+    }
+    let mut streamed = None;
+    let (start, _) = decode(&input.start);
+    if input.rest.is_some()
+        && mapping.keeps_standard()
+        && !is_logged(input, &start, mapping)
+        && layout_of(input, &start, mapping).is_none()
+        && let Some(format) = mapping.format.or(format_of(start.as_bytes()).ok())
+    {
+        let has_header = jsonl::has_header(&input.start);
+        match standard::stream(input, format)? {
+            Some(read)
+                if has_header
+                    || read
+                        .as_ref()
+                        .is_ok_and(|it| standard::is_settled(it, format, mapping)) =>
+            {
+                let (mut history, format) = standard::accept(read?, format, mapping)?;
+                history.events.may_be_joined =
+                    format == Some(Format::Jsonl) && joined::is_in_pieces(&history.events);
+                return Ok((history, format));
+            }
+            read => streamed = read,
+        }
+    }
+    let bytes = input.bytes()?;
+    let (text, is_exact) = decode(&bytes);
+    let error = match read_text(input, (Cow::Borrowed(&text), is_exact), streamed, mapping) {
+        Err(error)
+            if pasted::may_cause(&error.kind)
+                && layout_of(input, &text, mapping) != Some(Layout::Csv) =>
+        {
+            error
+        }
+        read => return read,
     };
-    match bytes.and_then(|bytes| decode(bytes, layout)) {
-        Ok(text) => read_texts(&mut [Text::new(name, text, layout)], mapping),
-        Err(error) => Err(ReadError {
-            file: name,
-            ..error
-        }),
+    match pasted::plain(&text)
+        .map(|plain| read_text(input, (plain.into(), is_exact), None, mapping))
+    {
+        Some(Ok((mut history, format))) if !history.events.is_empty() => {
+            history.events.notes.push(pasted::NOTE.to_owned());
+            Ok((history, format))
+        }
+        // The reader that got further has found the real fault.
+        Some(Err(later)) if later.line > error.line => Err(later),
+        _ => Err(error),
     }
 }
 
-/// Detects the layout from the start of a file. `is_table` says that its name ends like a table's.
-pub(super) fn detect(beginning: &[u8], mapping: &Mapping, is_table: bool) -> Option<Layout> {
+/// Reads the text of the only file, unless it has been `streamed`.
+fn read_text(
+    input: &Input,
+    decoded: (Cow<'_, str>, bool),
+    streamed: Option<Result<History, ReadError>>,
+    mapping: &Mapping,
+) -> Read {
+    let is_exact = decoded.1;
+    let (text, note) = classify(input, decoded, true, mapping)?;
+    let detected = format_of(text.text.as_bytes());
+    let (mut history, format) = match (
+        text.layout,
+        mapping
+            .format
+            .ok_or(())
+            .or_else(|()| format_of(text.text.as_bytes())),
+    ) {
+        (Some(_), _) => (read_texts(std::slice::from_ref(&text), mapping)?, None),
+        (None, Ok(format @ Format::JepsenLog)) => {
+            (jepsen_log::read(&text.text, is_exact)?, Some(format))
+        }
+        (None, format) => {
+            let format = format?;
+            let read = streamed.unwrap_or_else(|| standard::parse(&text.text, format));
+            // The file may not be what the user says that it is.
+            match detected.is_ok_and(|it| it == format) && !jsonl::has_header(text.text.as_bytes())
+                || read.is_ok() && format.is_edn()
+            {
+                true => standard::review(read, &text, format, mapping)?,
+                false => standard::accept(read?, format, mapping)?,
+            }
+        }
+    };
+    // In Jepsen's own formats, the order of the file is the real one.
+    let is_open =
+        !text.has_stamps && !text.is_edn() && matches!(format, None | Some(Format::Jsonl));
+    history.events.may_be_joined = is_open && joined::is_in_pieces(&history.events);
+    history.events.notes.extend(note);
+    Ok((history, format))
+}
+
+/// Finds out what a text is, and removes a logger's envelopes. Also returns a note on that.
+fn classify<'a>(
+    input: &Input,
+    (mut text, is_exact): (Cow<'a, str>, bool),
+    is_alone: bool,
+    mapping: &Mapping,
+) -> Result<(Text<'a>, Option<String>), ReadError> {
+    let (mut note, mut is_merged, mut has_stamps, mut is_coarse) = (None, !is_alone, false, false);
+    if is_logged(input, &text, mapping) {
+        let log = logged::unwrap((&text, is_exact), mapping, is_alone)?;
+        (text, note, is_coarse) = (log.lines.into(), Some(log.note), log.is_coarse);
+        (is_merged, has_stamps) = (is_merged || log.is_merged, log.has_stamps);
+    }
+    let (mut layout, format) = (
+        layout_of(input, &text, mapping),
+        format_of(text.as_bytes()).ok(),
+    );
+    // The lines that a log skips may be in any encoding.
+    let skips_lines =
+        note.is_some() || layout.is_none() && mapping.format.or(format) == Some(Format::JepsenLog);
+    let is_torn_cell = layout == Some(Layout::Csv) && text.ends_with(char::REPLACEMENT_CHARACTER);
+    if (!is_exact && !skips_lines || is_torn_cell)
+        && let Some(at) = text.find(char::REPLACEMENT_CHARACTER)
+    {
+        return Err(ReadErrorKind::NotText.at_line(Lines::new(&text).at(at).0 as usize));
+    }
+    let has_header = jsonl::has_header(text.as_bytes());
+    let is_only_sorted = has_header
+        && mapping
+            .fields
+            .iter()
+            .all(|it| *it == (names::Role::Time, "time".to_owned()))
+        && !mapping.has_rules();
+    if layout.is_none() && (is_merged || !mapping.keeps_standard() && !is_only_sorted) {
+        let format =
+            format.filter(|it| !matches!(it, Format::Binary | Format::JepsenLog) && !has_header);
+        let named = mapping
+            .format
+            .or(format)
+            .filter(|it| *it != Format::JepsenLog);
+        format
+            .zip(named)
+            .filter(|(it, named)| it.is_edn() == named.is_edn())
+            .ok_or_else(unmappable)?;
+        layout = Some(Layout::JsonRecords);
+    }
+    let name = input.name.clone();
+    Ok((
+        Text {
+            name,
+            text,
+            layout,
+            has_stamps,
+            is_coarse,
+        },
+        note,
+    ))
+}
+
+fn unmappable() -> ReadError {
+    malformed(
+        "has no fields to map, and no times to merge it by (hint: name only your own logs in JSON, EDN or \
+         CSV, and no other --format; a history with Whitewater's header and a text log of Jepsen stand alone)",
+    )
+}
+
+/// Returns true if a text begins as a history in any form.
+pub(super) fn is_recognised(text: &str, mapping: &Mapping) -> bool {
+    format_of(text.as_bytes()).is_ok()
+        || detect_layout(text, mapping).is_some()
+        || logged::is_logged(text, mapping)
+}
+
+fn is_logged(input: &Input, text: &str, mapping: &Mapping) -> bool {
+    let is_named = mapping.format.is_some() && !mapping.is_given() || input.is_table();
+    // A row that has a time and then JSON looks like a logger's line.
+    !is_named
+        && logged::is_logged(text, mapping)
+        && detect_layout(text, mapping) != Some(Layout::Csv)
+}
+
+fn layout_of(input: &Input, text: &str, mapping: &Mapping) -> Option<Layout> {
+    let is_open = mapping.format.is_none() || mapping.is_given();
+    let by_name =
+        || (input.is_table() && format_of(text.as_bytes()).is_err()).then_some(Layout::Csv);
+    let detected = || {
+        detect_layout(text, mapping)
+            .or_else(by_name)
+            .filter(|it| mapping.format.is_none() || *it == Layout::JsonRecords)
+    };
+    mapping.layout.or_else(|| is_open.then(detected)?)
+}
+
+fn detect_layout(text: &str, mapping: &Mapping) -> Option<Layout> {
     /// Enough for any first record that has the size of an operation.
     const BYTES_MAX: usize = 1 << 20;
-    if beginning.starts_with(&super::binary::MAGIC) {
-        return None;
-    }
-    let beginning = beginning.strip_prefix(BYTE_ORDER_MARK).unwrap_or(beginning);
-    let text = String::from_utf8_lossy(&beginning[..beginning.len().min(BYTES_MAX)]);
-    let start = super::after_comments(beginning);
+    let text = &text[..text.floor_char_boundary(BYTES_MAX)];
+    let start = super::after_comments(text.as_bytes());
     match start.first()? {
-        b'{' | b'[' => json::has_records(&text, mapping).then_some(Layout::JsonRecords),
+        b'{' | b'[' => json::has_records(text, mapping).then_some(Layout::JsonRecords),
         _ if polysi::begins(start) => Some(Layout::Polysi),
-        _ if csv::has_header(&text, mapping) => Some(Layout::Csv),
-        _ => (is_table && super::detect(beginning).is_err()).then_some(Layout::Csv),
+        _ => csv::has_header(text, mapping).then_some(Layout::Csv),
     }
 }
 
-fn decode(bytes: Cow<'_, [u8]>, layout: Layout) -> Result<Cow<'_, str>, ReadError> {
-    let (error, bytes) = match bytes {
-        Cow::Borrowed(bytes) => match str::from_utf8(bytes) {
-            Ok(text) => return Ok(text.into()),
-            Err(error) => (error, Cow::Borrowed(bytes)),
-        },
-        Cow::Owned(bytes) => match String::from_utf8(bytes) {
-            Ok(text) => return Ok(text.into()),
-            Err(error) => (error.utf8_error(), error.into_bytes().into()),
-        },
-    };
-    // Spreadsheets save in the system's code page. Whichever it is, equal texts stay equal.
-    if layout == Layout::Csv {
-        return Ok(bytes.iter().copied().map(char::from).collect());
-    }
-    let line = Lines::new(&bytes).at(error.valid_up_to());
-    Err(ReadErrorKind::NotText.at_line(line as usize))
-}
-
-fn read_texts(texts: &mut [Text<'_>], mapping: &Mapping) -> Result<History, ReadError> {
-    let steps = texts.iter().find(|it| it.layout == Layout::Polysi);
+fn read_texts(texts: &[Text<'_>], mapping: &Mapping) -> Result<History, ReadError> {
+    let steps = texts.iter().find(|it| it.layout == Some(Layout::Polysi));
     let (mut history, mut origin) = match steps {
         None => Table::read(texts, mapping)?,
         Some(one) if texts.len() > 1 || mapping.is_given() => {
             let what = "is in PolySI's form, which has one file and no fields to map";
             return Err(one.blame(malformed(what)));
         }
-        Some(one) => polysi::read(one.content(), mapping.initial.is_some())
-            .map_err(|error| one.blame(error))?,
+        Some(one) => {
+            polysi::read(&one.text, mapping.initial.is_some()).map_err(|error| one.blame(error))?
+        }
     };
     origin.literals = literals::find(&history, texts, mapping)?;
     origin.files = texts.iter().map(|it| it.name.clone()).collect();
@@ -365,36 +406,43 @@ fn malformed_at(line: u32, what: impl Into<String>) -> ReadError {
     ReadErrorKind::Malformed(what.into()).at_line(line as usize)
 }
 
-/// Finds the lines of growing offsets in linear time.
+/// Finds the lines and columns of growing offsets in linear time.
 struct Lines<'a> {
-    bytes: &'a [u8],
+    text: &'a str,
     offset: usize,
-    line: u32,
+    place: (u32, u32),
 }
 
 impl<'a> Lines<'a> {
-    fn new(bytes: &'a [u8]) -> Self {
-        let (offset, line) = (0, 1);
+    fn new(text: &'a str) -> Self {
+        let (offset, place) = (0, (1, 1));
         Lines {
-            bytes,
+            text,
             offset,
-            line,
+            place,
         }
     }
 
+    /// Locates an error in the row that begins at the last offset, or after that row.
     fn locate(&mut self, error: &SyntaxError) -> ReadError {
-        let kind = match error.cut_off() {
-            true => ReadErrorKind::CutOff(error.to_string()),
-            false => ReadErrorKind::Malformed(error.to_string()),
+        let (begin, place) = (self.place.0, self.at(error.offset));
+        let what = match begin == place.0 {
+            true => error.to_string(),
+            false => format!("{error} (the last operation begins on line {begin})"),
         };
-        kind.at_line(self.at(error.offset) as usize)
+        match error.cut_off() {
+            true => ReadErrorKind::CutOff(what).at(place),
+            false => ReadErrorKind::Malformed(what).at(place),
+        }
     }
 
-    fn at(&mut self, offset: usize) -> u32 {
-        let passed = self.bytes.get(self.offset..offset).unwrap_or_default();
-        let newlines = memchr::memchr_iter(b'\n', passed).count();
+    fn at(&mut self, offset: usize) -> (u32, u32) {
+        let mut passed = self.text.get(self.offset..offset).unwrap_or_default();
+        while let Some(newline) = memchr::memchr(b'\n', passed.as_bytes()) {
+            (passed, self.place) = (&passed[newline + 1..], (self.place.0.saturating_add(1), 1));
+        }
+        self.place.1 = self.place.1.saturating_add(passed.chars().count() as u32);
         self.offset = self.offset.max(offset);
-        self.line = self.line.saturating_add(newlines as u32);
-        self.line
+        self.place
     }
 }

@@ -2,13 +2,13 @@
 
 use super::binary::{self, IncrementalReader};
 use super::error::{ReadError, ReadErrorKind};
-use super::fields::{Fields, HistoryBuilder, Style};
+use super::fields::Style;
+use super::lines::Lines;
 use crate::event::Event;
 use crate::events::Events;
-use crate::json;
 
 /// The line length limit. Whitewater's events are shorter.
-const LINE_BYTES_MAX: usize = 64 << 20;
+pub(super) const LINE_BYTES_MAX: usize = 64 << 20;
 
 /// An incremental parser for JSON lines and binary histories. Input may be split at any byte.
 ///
@@ -56,55 +56,18 @@ impl Tail {
         if let Some(chunks) = chunks {
             return chunks.take(bytes);
         }
-        let mut builder = HistoryBuilder::new(Style::Json);
-        let mut lines = bytes.split_inclusive(|byte| *byte == b'\n');
-        if !self.rest.is_empty()
-            && let Some(first) = lines.next()
-        {
-            self.rest.extend_from_slice(first);
-            if first.ends_with(b"\n") {
-                let line = std::mem::take(&mut self.rest);
-                self.line(&line, &mut builder)?;
-            }
+        let (whole, rest) = bytes.split_at(memchr::memrchr(b'\n', bytes).map_or(0, |at| at + 1));
+        let mut lines = Lines::new(Style::Json, true);
+        lines.count = self.lines;
+        if !whole.is_empty() {
+            lines.read(&[&std::mem::take(&mut self.rest), whole].concat())?;
         }
-        for line in lines {
-            if line.ends_with(b"\n") {
-                self.line(line, &mut builder)?;
-            } else {
-                self.rest.extend_from_slice(line);
-            }
-        }
+        self.lines = lines.count;
+        self.rest.extend_from_slice(rest);
         match self.rest.len() > LINE_BYTES_MAX {
             true => Err(ReadErrorKind::TooLong.at_line(self.lines as usize + 1)),
-            false => Ok(builder.into_events().0),
+            false => Ok(lines.finish().events),
         }
-    }
-
-    /// Adds the event on a complete line. Skips the header and blank lines.
-    fn line(&mut self, line: &[u8], builder: &mut HistoryBuilder) -> Result<(), ReadError> {
-        self.lines = self.lines.saturating_add(1);
-        let number = self.lines as usize;
-        let Ok(text) = std::str::from_utf8(line.trim_ascii()) else {
-            return Err(ReadErrorKind::NotText.at_line(number));
-        };
-        if text.is_empty() {
-            return Ok(());
-        }
-        let mut is_header = false;
-        let mut fields = Fields {
-            line: self.lines,
-            ..Fields::default()
-        };
-        json::parse_object(text, |name, value| {
-            is_header |= name == "format" && number == 1;
-            fields.set(Style::Json, name, value);
-        })
-        .map_err(|error| fields.malformed(error.to_string()))?;
-        fields.refuse_repeats()?;
-        if !is_header {
-            builder.push(fields)?;
-        }
-        Ok(())
     }
 }
 

@@ -393,13 +393,7 @@ fn write_edn(value: &Value, depth: usize, out: &mut String) -> basics::Result<()
     }
     match value {
         Value::Nil => out.push_str("nil"),
-        Value::Bool(truth) => {
-            let _ = write!(out, "{truth}");
-        }
-        Value::Int(number) => {
-            let _ = write!(out, "{number}");
-        }
-        Value::Text(text) => out.push_str(&edn_text(text)),
+        Value::Bool(_) | Value::Int(_) | Value::Text(_) => out.push_str(&value.to_json()),
         Value::List(values) => {
             out.push('[');
             for (at, value) in values.iter().enumerate() {
@@ -422,23 +416,7 @@ fn write_edn(value: &Value, depth: usize, out: &mut String) -> basics::Result<()
     Ok(())
 }
 
-/// Quotes and escapes a string, so that it stays on one line.
+/// Quotes and escapes a string, so that it stays on one line. EDN has the escapes of JSON.
 fn edn_text(text: &str) -> String {
-    let mut quoted = String::with_capacity(text.len() + 2);
-    quoted.push('"');
-    for character in text.chars() {
-        match character {
-            '"' => quoted.push_str("\\\""),
-            '\\' => quoted.push_str("\\\\"),
-            '\n' => quoted.push_str("\\n"),
-            '\r' => quoted.push_str("\\r"),
-            '\t' => quoted.push_str("\\t"),
-            control if control.is_ascii_control() => {
-                let _ = write!(quoted, "\\u{:04x}", u32::from(control));
-            }
-            other => quoted.push(other),
-        }
-    }
-    quoted.push('"');
-    quoted
+    Value::from(text).to_json()
 }

@@ -4,26 +4,31 @@ use std::hash::BuildHasher;
 
 use rustc_hash::FxBuildHasher;
 
-use super::{DEPTH_MAX, map_of, members, skip_space, string, value};
+use super::{DEPTH_MAX, end, map_of, members, skip_space, string, value};
 use crate::scanner::{Scanner, SyntaxError};
 use crate::value::Value;
 
 const RECENT_TEXTS: usize = 1_024;
 
 /// A parser that writes each value over an earlier one, and shares the texts that recur.
+#[derive(Default)]
 pub(crate) struct RowParser {
     /// By their hashes.
     recent: Vec<Value>,
 }
 
-impl Default for RowParser {
-    fn default() -> Self {
-        let recent = vec![Value::Nil; RECENT_TEXTS];
-        RowParser { recent }
-    }
-}
-
 impl RowParser {
+    /// Parses exactly one object into `target`.
+    pub(crate) fn line_into(&mut self, line: &str, target: &mut Value) -> Result<(), SyntaxError> {
+        let scanner = &mut Scanner::new(line);
+        skip_space(scanner);
+        if scanner.peek() != Some(b'{') {
+            return Err(scanner.error("a JSON object, `{`"));
+        }
+        self.next_into(scanner, target, 0)?;
+        end(scanner)
+    }
+
     /// Parses the next value into `target`. The value is inside `depth` others.
     pub(crate) fn next_into(
         &mut self,
@@ -55,6 +60,7 @@ impl RowParser {
 
     fn set_text(&mut self, text: &str, target: &mut Value) {
         if target.as_text() != Some(text) {
+            self.recent.resize(RECENT_TEXTS, Value::Nil);
             let recent = &mut self.recent[FxBuildHasher.hash_one(text) as usize % RECENT_TEXTS];
             if recent.as_text() != Some(text) {
                 *recent = text.into();

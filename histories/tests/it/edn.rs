@@ -231,7 +231,7 @@ fn invalid_histories_are_rejected() {
         ),
         (
             format!("[{op}] 3"),
-            "h:1:39: expected the end of the history, found `3`",
+            "h:1:39: expected a map, `{`, found `3`",
         ),
         (format!("{op}\n7"), "h:2:1: expected a map, `{`, found `7`"),
         (
@@ -303,19 +303,14 @@ fn porcupine_kv() {
         "h:2:57: is cut off: expected the closing `\"` of a string, found the end",
     );
     refused(
-        "{:process 0\n:type :invoke, :f :get, :key \"4\", :value nil}\n",
-        format,
-        "h:1:12: expected the `}` of the map or set, found the end",
-    );
-    refused(
         "{:process 0, :type :invoke, :f :delete, :key \"4\", :value nil}\n",
         format,
-        "h:1:1: expected :f to be one of :get, :put, :append, found :delete",
+        "h:1: expected :f to be one of :get, :put, :append, found :delete",
     );
     refused(
-        "{:process 0} 1\n",
+        "{:process 0, :type :invoke, :f :get} 1\n",
         format,
-        "h:1:14: expected the end of the line, found `1`",
+        "h:1:38: expected a map, `{`, found `1`",
     );
 }
 

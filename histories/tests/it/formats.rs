@@ -221,7 +221,7 @@ fn elle_json() {
     refused(
         "[{\"type\":\"invoke\"}",
         named,
-        "h:1:19: is cut off: expected `,` or the `]` of the history, found the end",
+        "h:1:19: is cut off: expected `,` or `]`, found the end",
     );
     refused(
         "[{\"type\":\"invoke\"},,]",
@@ -231,7 +231,7 @@ fn elle_json() {
     refused(
         "[{\"type\":\"invoke\"}] 1",
         named,
-        "h:1:21: expected the end of the history, found `1`",
+        "h:1:21: expected a JSON object, `{`, found `1`",
     );
     refused(
         "[{\"type\":\"invo",

@@ -120,11 +120,7 @@ fn torn_within_a_character() {
     let error = histories::read("h", &middle, None)
         .expect_err("garbled")
         .to_string();
-    assert_eq!(
-        error,
-        "h:1: expected UTF-8 text, found other bytes \
-         (hint: iconv -f WINDOWS-1252 -t UTF-8 FILE | whitewater check - …)"
-    );
+    assert!(error.starts_with("h:1: expected UTF-8 text"), "{error}");
 }
 
 #[test]

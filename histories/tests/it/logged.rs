@@ -141,7 +141,8 @@ fn read_with(text: &str, field: &str) -> History {
     std::fs::write(&file, text).expect("it is written");
     let mut mapping = Mapping::default();
     mapping.field(field).expect(field);
-    records::open(&[file], None, &mapping).expect(text).0
+    let input = records::Input::open(file.as_ref(), &mapping).expect(text);
+    records::read(&[input], &mapping).expect(text).0
 }
 
 fn clients(history: &History) -> Vec<u64> {
@@ -235,14 +236,13 @@ fn no_word_beside_the_pairs_is_lost_or_taken_for_a_value() {
             "INFO client=1 event=return value=3 (took 2ms)",
             "--field ROLE=value",
         ),
-        (
-            "INFO [TIMEOUT] client=1 event=return",
-            "--field ROLE=prefix",
-        ),
     ] {
         let refusal = read(&format!("{call}{completion}\n")).expect_err(completion);
         assert!(refusal.to_string().contains(error), "{refusal}");
     }
+    let marked = read(&format!("{call}INFO [TIMEOUT] client=1 event=return\n")).unwrap();
+    let doubted = records::Guess::Unread("header".to_owned(), vec![0]);
+    assert_eq!(marked.origin().unwrap().guesses, [doubted]);
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Records of whole operations, in JSON and CSV.
 
-use histories::records::{self, Layout, Mapping};
+use histories::records::{Guess, Layout, Mapping};
 use histories::{History, Operation, Outcome, Value};
 use proptest::prelude::*;
 
@@ -23,7 +23,8 @@ fn read(text: &str, rules: &[&str]) -> Result<History, String> {
     } else {
         Layout::Csv
     };
-    records::read("h", text.as_bytes(), layout, &mapping).map_err(|error| error.to_string())
+    mapping.layout = Some(layout);
+    histories::read_mapped("h", text.as_bytes(), &mapping).map_err(|error| error.to_string())
 }
 
 fn summary(history: &History) -> String {
@@ -193,7 +194,7 @@ fn what_has_two_meanings_is_refused_with_its_option() {
         (
             "op,value,durable\nput,1,false",
             "h:2: ",
-            "--field ignore=durable",
+            "--field ROLE=durable",
         ),
         (
             "op,value,status\nput,1,ok\nput,2,",
@@ -210,7 +211,6 @@ fn what_has_two_meanings_is_refused_with_its_option() {
             "h:2: ",
             "--status 'put:false=",
         ),
-        ("op,key,value,why\nput,x,1,timeout", "h:2: ", "ROLE=why"),
         ("op,old,new\ncas,1,2", "h:2: ", "--status 'cas:=MEANING'"),
         (
             "op,old,new,status\ncas,1,2,fail",
@@ -245,8 +245,8 @@ fn what_has_two_meanings_is_refused_with_its_option() {
         (r#"{"Input":{"Op":0,"Value":"a"}}"#, "h:1: ", "--op "),
         (
             r#"{"Input":{"Op":"get"},"Output":{"Data":1}}"#,
-            "h:1: ",
-            "ROLE=Output.Data",
+            "h: ",
+            "Output.Data (hint: --field result=NAME",
         ),
         (
             r#"{"Input":{"Op":"put","Value":1},"Output":{"Err":{}}}"#,
@@ -463,6 +463,11 @@ fn a_timeout_is_a_guess_only_among_the_systems_own_statuses() {
         let text = [other, "TIMED_OUT"]
             .map(|status| format!(r#"{{"Input":1,"Output":{{"status":"{status}"}}}}"#));
         let origin = read(&timed(&text.join("\n")), options).unwrap().origin();
-        assert_eq!(origin.unwrap().guesses.len(), count, "{other} {options:?}");
+        let origin = origin.unwrap();
+        let timeouts = origin
+            .guesses
+            .iter()
+            .filter(|it| matches!(it, Guess::Timeout(_)));
+        assert_eq!(timeouts.count(), count, "{other} {options:?}");
     }
 }

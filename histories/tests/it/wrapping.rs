@@ -36,12 +36,6 @@ fn wrappings_are_removed() {
         marked.as_bytes().to_vec(),
         utf16(&marked, u16::to_le_bytes),
         utf16(&marked, u16::to_be_bytes),
-        utf16(EDN, u16::to_le_bytes),
-        utf16(EDN, u16::to_be_bytes),
-        utf32(&marked, u32::to_le_bytes),
-        utf32(&marked, u32::to_be_bytes),
-        utf32(EDN, u32::to_le_bytes),
-        utf32(EDN, u32::to_be_bytes),
         EDN.replacen('\n', "\r", 1).into_bytes(),
         gzip(EDN.as_bytes()),
         gzip(&utf16(&marked, u16::to_le_bytes)),
@@ -54,9 +48,59 @@ fn wrappings_are_removed() {
         for format in [None, Some(Format::Edn)] {
             assert_eq!(histories::read("h", &bytes, format).expect("EDN"), expected);
             std::fs::write(&path, &bytes).expect("writable");
-            let (history, found) = histories::open(&path, format).expect("EDN");
-            assert_eq!((history, found), (expected.clone(), Format::Edn));
+            assert_eq!(histories::read_file(&path, format).expect("EDN"), expected);
         }
+    }
+}
+
+#[test]
+fn other_encodings_are_refused_with_the_cause() {
+    let marked = format!("\u{feff}{EDN}");
+    for bytes in [
+        utf16(EDN, u16::to_le_bytes),
+        utf16(EDN, u16::to_be_bytes),
+        utf32(&marked, u32::to_le_bytes),
+        utf32(&marked, u32::to_be_bytes),
+        utf32(EDN, u32::to_le_bytes),
+        b"op,value,call,return\nput,k\xe4se,1,2\nget,k\xf6se,3,4\n".to_vec(),
+        b"op,call,return,value\nput,1,2,caf\xe9".to_vec(),
+    ] {
+        let error = histories::read("h", &bytes, None)
+            .expect_err("no text")
+            .to_string();
+        assert!(
+            error.contains("expected UTF-8 text") && error.contains("iconv"),
+            "{error}"
+        );
+    }
+}
+
+#[test]
+fn a_gigabyte_of_junk_is_refused_by_its_start() {
+    for (piece, why) in [
+        (&b"\0"[..], "expected UTF-8"),
+        (b"text\x01\x02", "binary data"),
+        (b"a", "very long line"),
+        (b"some words and no more\n", "no known format"),
+    ] {
+        let bomb = gzip(&piece.repeat((1 << 20) / piece.len())).repeat(1 << 10);
+        let error = histories::read("h", &bomb, Some(Format::Edn))
+            .unwrap_err()
+            .to_string();
+        assert!(error.contains(why), "{error}");
+    }
+}
+
+#[test]
+fn a_long_line_or_preamble_of_a_history_passes() {
+    let events =
+        r#"{"process":0,"type":"invoke","f":"read"},{"process":0,"type":"ok","f":"read"},"#;
+    let preamble = format!("{}\n", "starting ".repeat(100)).repeat(2_000);
+    for (text, count) in [
+        (format!("[{}]", events.repeat(20_000)), 40_000),
+        (format!("{preamble}0\t:invoke\t:read\tnil\n"), 1),
+    ] {
+        assert_eq!(read(&text, None).unwrap().events.len(), count);
     }
 }
 
@@ -73,7 +117,7 @@ fn unsupported_and_damaged_wrappings_are_reported() {
         (b"JEPSEN\0\0\0\x01", "hint: name the history.edn"),
         (&tar, "is compressed (hint: tar -xOf FILE PATH |"),
         (&gzip(EDN.as_bytes())[..30], "is compressed, and damaged"),
-        (b"{:f \"k\xe4se\"}", "hint: iconv -f WINDOWS-1252"),
+        (b"{:f \"k\xe4se\"}", "iconv -f WINDOWS-1252"),
         (b"\xff\xfe{\0:\0\0", "expected UTF-8 text"),
     ];
     for (bytes, words) in rows {

@@ -7,8 +7,8 @@ mod writers;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use histories::records::{self, Guess, Mapping};
-use histories::{History, Outcome};
+use histories::records::{self, Guess, Input, Mapping};
+use histories::{History, Outcome, ReadError};
 use seeds::{Purpose, Stream};
 use serde_json::{Value, json};
 use writers::{Carrier, LOGGERS, LONG_BYTES, Line, SECOND_MS, Writer, one_of, seeds};
@@ -100,8 +100,8 @@ fn difference(history: &History, truths: &[Truth], tick_ms: u64) -> Option<Strin
     read.sort_by_key(|operation| operation.key.as_ref().and_then(|key| key.as_int()));
     let is_coarse = (history.origin()).is_some_and(|it| {
         it.guesses
-            .keys()
-            .any(|guess| matches!(guess, Guess::Ties(_)))
+            .iter()
+            .any(|guess| matches!(guess, Guess::Seconds(_)))
     });
     if read.len() != truths.len() {
         return Some(format!("{} operations of {}", read.len(), truths.len()));
@@ -133,6 +133,14 @@ fn difference(history: &History, truths: &[Truth], tick_ms: u64) -> Option<Strin
     None
 }
 
+fn open(paths: &[impl AsRef<Path>]) -> Result<History, ReadError> {
+    let mapping = Mapping::default();
+    let inputs = paths
+        .iter()
+        .map(|path| Input::open(path.as_ref(), &mapping));
+    Ok(records::read(&inputs.collect::<Result<Vec<_>, _>>()?, &mapping)?.0)
+}
+
 /// Returns what became of a case, or fails with what is wrong.
 fn try_case(seed: u64, folder: &Path) -> Result<&'static str, String> {
     let dice = &mut Stream::new(seed, Purpose::Client, 0);
@@ -156,9 +164,9 @@ fn try_case(seed: u64, folder: &Path) -> Result<&'static str, String> {
     let is_consistent = writer.tick_ms().is_none() || writer.has_comparable_times(&lines);
     let is_ordered = writer.has_comparable_times(&lines) && !has_ties
         || is_in_order && is_consistent && !writer.names_writers();
-    let wrong = match records::open(&paths, None, &Mapping::default()) {
+    let wrong = match open(&paths) {
         Ok(_) if is_withheld => "a lost line went unnoticed".to_owned(),
-        Ok((history, _)) => match difference(&history, &truths, tick_ms) {
+        Ok(history) => match difference(&history, &truths, tick_ms) {
             Some(difference) => difference,
             None => return Ok("read"),
         },
@@ -215,8 +223,8 @@ fn real_loggers_are_read_as_their_imitations_are() {
     let file = tempfile::NamedTempFile::new().expect("a temporary file");
     let read = |lines: &[&str]| {
         std::fs::write(&file, lines.join("\n") + "\n").expect("the log can be saved");
-        let read = records::open(&[&file], None, &Mapping::default());
-        read.map(|(history, _)| difference(&history, &truths, 1))
+        let read = open(&[&file]);
+        read.map(|history| difference(&history, &truths, 1))
             .map_err(|error| error.to_string())
     };
     let sections = Vec::from_iter(include_str!("real.txt").split("\n## ").skip(1));

@@ -32,7 +32,9 @@ use crate::units::{ms, precise_seconds};
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct RaftTraceArgs {
     /// Read the files as the Raft traces of one cluster, and check the rules of the protocol
-    #[arg(long, conflicts_with_all = ["model", "model_program", "workload", "checks", "consistency_models", "format", "all", "certificate", "verify"])]
+    #[arg(long, conflicts_with_all = ["model", "model_program", "workload", "checks", "consistency_models", "format", "all", "certificate", "verify",
+        "keys", "initial", "nil_reads", "failed_cas", "numbers_by_value", "numbers_as_written", "linearizable", "negative_balances", "lease",
+        "clock_tolerance", "total_amount", "accounts", "ww_deps", "fields", "operations", "statuses", "no_return", "whole", "time_unit", "one_clock"])]
     pub raft_trace: bool,
     /// List violations of these rules without failing, separated by commas
     #[arg(

@@ -1,7 +1,8 @@
-//! Writes one history in every shape, split and joined at random. The verdict must always be that
-//! of a search through all orders.
+//! Writes one history in every shape, split and joined at random. The verdict must be that of a
+//! search through all orders. With fields of unknown names there may be none, but never the other.
 
 use std::fs;
+use std::ops::Range;
 
 use checkers::Verdict;
 use seeds::{Purpose, Stream};
@@ -15,9 +16,29 @@ const CLIENTS: usize = 3;
 #[derive(Debug, Clone, Copy)]
 enum Action {
     Read(Option<u64>),
-    Write(u64),
-    Cas(u64, u64, bool),
+    /// A value, and whether it may expire.
+    Write(u64, bool),
+    Cas(Option<u64>, u64, bool),
 }
+
+/// The value of a key, and whether it may expire.
+type Cell = (Option<u64>, bool);
+
+/// The names of the fields that make more of a write: its expected value, its flag that the key must
+/// be missing, and its lifetime.
+type Qualifiers = [&'static str; 3];
+
+const USUAL: [Qualifiers; 3] = [
+    ["expected", "if_absent", "ttl_ms"],
+    ["ifValue", "nx", "px"],
+    ["prev_value", "IfNotExists", "expiresInMs"],
+];
+const UNUSUAL: [Qualifiers; 4] = [
+    ["was", "fresh", "life"],
+    ["provided", "insert_only", "valid_for"],
+    ["seen_before", "exclusive", "max_age"],
+    ["request_match", "client_creates", "timeout_expiry"],
+];
 
 #[derive(Debug, Clone, Copy)]
 struct Operation {
@@ -55,26 +76,62 @@ type Row = (u64, usize, Value);
 #[test]
 #[ignore = "slow, in CI"]
 fn every_shape_gets_the_same_verdict() {
+    assert_eq!(refusals(0..16, &[None]), Vec::<String>::new());
+}
+
+#[test]
+#[ignore = "slow, in CI"]
+fn the_usual_names_of_conditions_and_lifetimes_get_the_same_verdict() {
+    assert_eq!(refusals(16..40, &USUAL.map(Some)), Vec::<String>::new());
+}
+
+#[test]
+#[ignore = "slow, in CI"]
+fn no_other_name_gets_the_opposite_verdict() {
+    for refusal in refusals(40..64, &UNUSUAL.map(Some)) {
+        // A shuffled file with the standard names gets the error of their reader.
+        let is_explained = refusal.contains("--field") || refusal.contains("contradicts itself");
+        assert!(is_explained, "{refusal}");
+    }
+}
+
+/// Checks the history of each seed in every shape, and returns the reasons where there is no verdict.
+fn refusals(seeds: Range<u64>, spellings: &[Option<Qualifiers>]) -> Vec<String> {
     use {Dialect::*, Syntax::*};
-    let (folder, mut counts) = (store(), [0; 2]);
-    for seed in 0..16 {
+    let (folder, mut counts, mut refusals) = (store(), [0; 2], Vec::new());
+    for (seed, names) in seeds.zip(spellings.iter().cycle()) {
         let random = &mut Stream::new(seed, Purpose::Client, 0);
-        let initial = random.chance(1, 4).then_some(1);
-        let history = draw(random, initial);
-        let is_valid = is_linearizable(&history, [initial; 2]);
+        let has_lifetimes = names.is_some() && random.chance(1, 2);
+        let initial = (random.chance(1, 4) && !has_lifetimes).then_some(1);
+        let history = draw(random, initial, has_lifetimes);
+        let is_valid = is_linearizable(&history, [(initial, false); 2]);
         counts[usize::from(is_valid)] += 1;
-        for dialect in [
+        let dialects = [
             Jepsen,
             Results,
             Ids,
-            PorcupineEvents,
             Records,
             PorcupineRecords,
-        ] {
+            PorcupineEvents,
+        ];
+        // Porcupine's events have no times, which a lifetime needs.
+        for &dialect in &dialects[..dialects.len() - usize::from(has_lifetimes)] {
             for syntax in [Lines, Array, Wrapped, Edn, Csv] {
-                let texts = write(&history, initial, (dialect, syntax), random);
+                let clock = if has_lifetimes { 1 } else { random.below(7) };
+                let rows = history
+                    .iter()
+                    .flat_map(|one| rows(one, dialect, clock, *names));
+                let texts = write(rows.collect(), initial, (dialect, syntax), random);
                 let mut options = CheckOptions::default();
-                options.model = Some("cas-register".to_owned());
+                options.model = Some(
+                    if has_lifetimes {
+                        "kv-all"
+                    } else {
+                        "cas-register"
+                    }
+                    .into(),
+                );
+                options.records.one_clock = true;
                 options.initial = initial
                     .filter(|_| syntax == Csv)
                     .map(|value| value.to_string());
@@ -84,29 +141,27 @@ fn every_shape_gets_the_same_verdict() {
                         .push(folder.path().join(number.to_string()));
                     fs::write(&options.more_files[number], text).unwrap();
                 }
-                let checked = whitewater::check(options.more_files.remove(0), &options);
-                let found =
-                    checked.map(|checked| (checked.verdict(), checked.history.operations().len()));
-                let verdict = if is_valid {
-                    Verdict::Valid
-                } else {
-                    Verdict::Invalid
-                };
-                assert_eq!(
-                    found.map_err(|error| error.to_string()),
-                    Ok((verdict, history.len())),
-                    "seed {seed}:\n{}",
-                    texts.join("\n--\n")
-                );
+                let shown = format!("seed {seed}:\n{}", texts.join("\n--\n"));
+                match whitewater::check(options.more_files.remove(0), &options) {
+                    Ok(checked) if checked.verdict() != Verdict::Unknown => {
+                        assert_eq!(checked.verdict() == Verdict::Valid, is_valid, "{shown}");
+                        let operations = checked.history.operations();
+                        let own = operations.iter().filter(|one| &*one.f != "grant");
+                        assert_eq!(own.count(), history.len(), "{shown}");
+                    }
+                    Ok(checked) => refusals.push(format!("{}, {shown}", checked.text())),
+                    Err(error) => refusals.push(format!("{error}, {shown}")),
+                }
             }
         }
     }
     assert!(counts.iter().all(|count| *count >= 3), "{counts:?}");
+    refusals
 }
 
 /// Runs a store that now and then answers from an earlier state.
-fn draw(random: &mut Stream, initial: Option<u64>) -> Vec<Operation> {
-    let (mut history, mut states) = (Vec::<Operation>::new(), vec![[initial; 2]]);
+fn draw(random: &mut Stream, initial: Option<u64>, has_lifetimes: bool) -> Vec<Operation> {
+    let (mut history, mut states) = (Vec::<Operation>::new(), vec![[(initial, false); 2]]);
     let mut clients = Vec::from_iter((0..6 * CLIENTS).map(|turn| turn % CLIENTS));
     random.shuffle(&mut clients);
     let mut open = [None::<usize>; CLIENTS];
@@ -117,18 +172,24 @@ fn draw(random: &mut Stream, initial: Option<u64>) -> Vec<Operation> {
         }
         let (id, key) = (history.len(), usize::from(random.chance(1, 4)));
         let mut state = states[if random.chance(1, 4) { id / 3 } else { id }];
-        let (old, new) = (1 + random.below(2), 1 + random.below(3));
+        if state[key].1 && random.chance(1, 2) {
+            state[key] = (None, false);
+        }
+        let (old, new) = (
+            Some(random.below(3)).filter(|it| *it > 0),
+            1 + random.below(3),
+        );
         let actions = [
-            Action::Read(state[key]),
-            Action::Write(new),
-            Action::Cas(old, new, state[key] == Some(old)),
+            Action::Read(state[key].0),
+            Action::Write(new, has_lifetimes && random.chance(1, 2)),
+            Action::Cas(old, new, state[key].0 == old),
         ];
         let action = actions[random.below(5) as usize % 3];
         let status = *["fail", "info"]
             .get(random.below(10) as usize)
             .unwrap_or(&"ok");
-        if let (Action::Write(_) | Action::Cas(.., true), "ok" | "info") = (action, status) {
-            state[key] = Some(new);
+        if let (Action::Write(..) | Action::Cas(.., true), "ok" | "info") = (action, status) {
+            state[key] = (Some(new), matches!(action, Action::Write(_, true)));
         }
         states.push(state);
         open[client] = Some(id);
@@ -144,25 +205,31 @@ fn draw(random: &mut Stream, initial: Option<u64>) -> Vec<Operation> {
     history
 }
 
-fn is_linearizable(rest: &[Operation], state: [Option<u64>; 2]) -> bool {
+fn is_linearizable(rest: &[Operation], state: [Cell; 2]) -> bool {
     let answered = rest.iter().filter(|one| one.status == "ok");
     let Some(deadline) = answered.map(|one| one.times[1]).min() else {
         return true;
     };
     let mut candidates = rest
         .iter()
-        .filter(|one| one.status != "fail" && one.times[0] < deadline);
-    candidates.any(|one| {
+        .filter(|one| one.status != "fail" && one.times[0] < deadline)
+        .flat_map(|one| [(one, false), (one, true)]);
+    candidates.any(|(one, has_expired)| {
         let (mut next, held) = (state, state[one.key]);
+        let held = match has_expired {
+            true if !held.1 => return false,
+            true => (None, false),
+            false => held,
+        };
         next[one.key] = match one.action {
-            Action::Write(new) => Some(new),
+            Action::Write(new, expires) => (Some(new), expires),
             Action::Cas(old, new, swapped)
-                if held == Some(old) && (swapped || one.status == "info") =>
+                if held.0 == old && (swapped || one.status == "info") =>
             {
-                Some(new)
+                (Some(new), false)
             }
-            Action::Cas(old, _, false) if held != Some(old) => held,
-            Action::Read(found) if found == held => held,
+            Action::Cas(old, _, false) if held.0 != old => held,
+            Action::Read(found) if found == held.0 => held,
             _ => return false,
         };
         let others = rest.iter().copied().filter(|other| other.id != one.id);
@@ -172,13 +239,11 @@ fn is_linearizable(rest: &[Operation], state: [Option<u64>; 2]) -> bool {
 
 /// Returns the texts of the files.
 fn write(
-    history: &[Operation],
+    mut all: Vec<Row>,
     initial: Option<u64>,
     (dialect, syntax): (Dialect, Syntax),
     random: &mut Stream,
 ) -> Vec<String> {
-    let clock = random.below(7);
-    let mut all = Vec::from_iter(history.iter().flat_map(|one| rows(one, dialect, clock)));
     all.sort_by_key(|(time, ..)| *time);
     // Porcupine's events have no times, so they cannot be taken apart.
     let way = if dialect == Dialect::PorcupineEvents {
@@ -208,7 +273,7 @@ fn write(
         .collect()
 }
 
-fn rows(one: &Operation, dialect: Dialect, clock: u64) -> Vec<Row> {
+fn rows(one: &Operation, dialect: Dialect, clock: u64, names: Option<Qualifiers>) -> Vec<Row> {
     let Operation {
         id,
         client,
@@ -230,16 +295,25 @@ fn rows(one: &Operation, dialect: Dialect, clock: u64) -> Vec<Row> {
     });
     let (f, argument, field, result) = match one.action {
         Action::Read(found) => ("read", json!(null), "result", json!(found)),
-        Action::Write(new) => ("write", json!(new), "result", json!(null)),
+        Action::Write(new, _) => ("write", json!(new), "result", json!(null)),
+        Action::Cas(_, new, swapped) if names.is_some() => {
+            ("write", json!(new), "swapped", json!(swapped))
+        }
         Action::Cas(old, new, swapped) => ("cas", json!([old, new]), "swapped", json!(swapped)),
     };
+    let qualifier = names.and_then(|[expected, absent, lifetime]| match one.action {
+        Action::Cas(Some(old), ..) => Some((expected, json!(old))),
+        Action::Cas(None, ..) => Some((absent, json!(true))),
+        Action::Write(_, true) => Some((lifetime, json!(1))),
+        _ => None,
+    });
     let (name, error) = (
         format!("c{client}"),
         (status == "fail").then_some("refused"),
     );
     let input = json!({"Op": f, "Key": key, "Value": argument});
     let output = json!({field: result, "Status": status, "Err": error});
-    let rows = match dialect {
+    let mut rows = match dialect {
         Dialect::Jepsen => vec![
             json!({"process": client, "type": "invoke", "f": f, "key": key, "value": argument, "time": call}),
             json!({"process": client, "type": status, "f": f, "key": key, "value": result, "time": end}),
@@ -264,6 +338,17 @@ fn rows(one: &Operation, dialect: Dialect, clock: u64) -> Vec<Row> {
             json!({"ClientId": client, "Input": input, "Call": call, "Output": output, "Return": end}),
         ],
     };
+    if let Some((name, value)) = qualifier {
+        match dialect {
+            Dialect::PorcupineEvents => rows[0]["Value"][name] = value,
+            Dialect::PorcupineRecords => rows[0]["Input"][name] = value,
+            _ => rows[0][name] = value,
+        }
+        // None of these changes anything.
+        for (row, time) in rows.iter_mut().zip(one.times) {
+            (row["latency_us"], row["traceId"]) = (time.into(), format!("t{id}").into());
+        }
+    }
     one.times
         .into_iter()
         .zip(rows)
@@ -287,6 +372,7 @@ fn edn(value: &Value) -> String {
     let member = |(name, value)| format!(":{name} {}", edn(value));
     match value {
         Value::Null => "nil".to_owned(),
+        Value::Array(items) => format!("[{}]", Vec::from_iter(items.iter().map(edn)).join(" ")),
         Value::Object(members) => format!(
             "{{{}}}",
             Vec::from_iter(members.iter().map(member)).join(", ")

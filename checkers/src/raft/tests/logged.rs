@@ -295,8 +295,16 @@ fn each_test_is_a_cluster_of_its_own() {
         ("=== RUN   TestOne/later", false),
         ("test two ... ok", false),
     ] {
-        let (violations, _) = of_text(&format!("=== RUN   TestOne\n{first}\n{between}\n{second}"));
-        assert_eq!(violations.is_empty(), is_apart, "{between}");
+        for carrier in [
+            "",
+            "2026-05-04T10:00:00.1234567Z ",
+            "test-1  | ",
+            "[10:00:00] ",
+        ] {
+            let lines = ["=== RUN   TestOne", &first, between, &second];
+            let (violations, _) = of_text(&lines.map(|line| format!("{carrier}{line}")).join("\n"));
+            assert_eq!(violations.is_empty(), is_apart, "{carrier}{between}");
+        }
     }
 }
 

@@ -1,69 +1,63 @@
 //! Checks that reading on one thread and on two gives the same history or error.
 
 use super::*;
+use crate::chance::Chance;
 use crate::event::{Event, EventType, Process};
 use crate::position::Position;
 use crate::value::Value;
 
-/// A splitmix64 random number generator.
-struct SplitMix64(u64);
-
-impl SplitMix64 {
-    fn below(&mut self, bound: u64) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut mixed = self.0;
-        mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        (mixed ^ (mixed >> 31)) % bound
+impl Chance {
+    fn under(&mut self, bound: u64) -> u64 {
+        self.below(bound as usize) as u64
     }
 
     fn value(&mut self) -> Value {
-        match self.below(7) {
+        match self.under(7) {
             0 => Value::Nil,
             1 => Value::Bool(true),
-            2 => Value::from(format!("text {}", self.below(4))),
+            2 => Value::from(format!("text {}", self.under(4))),
             3 => Value::List(vec![Value::Int(1), Value::from("x")]),
-            4 => Value::Int(-(self.below(1 << 40) as i64)),
-            _ => Value::Int(self.below(300) as i64),
+            4 => Value::Int(-(self.under(1 << 40) as i64)),
+            _ => Value::Int(self.under(300) as i64),
         }
     }
 
     fn position(&mut self) -> Position {
-        let bits = [4, 20, 63][self.below(3) as usize];
+        let bits = [4, 20, 63][self.under(3) as usize];
         Position {
-            change: (self.below(2) == 0).then(|| self.below(1 << bits)),
-            as_of: (self.below(2) == 0).then(|| self.below(1 << bits)),
-            stale: self.below(5) == 0,
+            change: (self.under(2) == 0).then(|| self.under(1 << bits)),
+            as_of: (self.under(2) == 0).then(|| self.under(1 << bits)),
+            stale: self.under(5) == 0,
         }
     }
 }
 
 /// Generates `events` random events. Operations invoked from position `keyed` on have keys.
-fn history(events: usize, keyed: usize, rng: &mut SplitMix64) -> History {
+fn history(events: usize, keyed: usize, rng: &mut Chance) -> History {
     let mut open: Vec<Option<(String, Option<Value>)>> = vec![None; 5];
-    let (mut index, mut time_ns) = (rng.below(3), 0);
-    let positioned = rng.below(3);
+    let (mut index, mut time_ns) = (rng.under(3), 0);
+    let positioned = rng.under(3);
     let mut made = Events::new();
     while made.len() < events {
-        index += 1 + rng.below(20) / 19;
-        let bits = 4 * rng.below(10);
-        time_ns += rng.below(1 << bits);
-        let client = rng.below(5);
-        let nemesis = rng.below(12) == 0;
+        index += 1 + rng.under(20) / 19;
+        let bits = 4 * rng.under(10);
+        time_ns += rng.under(1 << bits);
+        let client = rng.under(5);
+        let nemesis = rng.under(12) == 0;
         let (kind, (f, key)) = match (nemesis, &mut open[client as usize]) {
             (true, _) => (EventType::Info, ("kill".to_owned(), None)),
             (false, open @ None) => {
-                let key = (made.len() >= keyed).then(|| Value::Int(rng.below(3) as i64));
-                let f = format!("f{}", rng.below(3));
+                let key = (made.len() >= keyed).then(|| Value::Int(rng.under(3) as i64));
+                let f = format!("f{}", rng.under(3));
                 *open = Some((f.clone(), key.clone()));
                 (EventType::Invoke, (f, key))
             }
             (false, open) => {
                 let kind = [EventType::Ok, EventType::Fail, EventType::Info];
-                (kind[rng.below(3) as usize], open.take().unwrap())
+                (kind[rng.under(3) as usize], open.take().unwrap())
             }
         };
-        let position = match positioned == 0 || rng.below(8) < positioned {
+        let position = match positioned == 0 || rng.under(8) < positioned {
             true => Position::default(),
             false => rng.position(),
         };
@@ -78,9 +72,9 @@ fn history(events: usize, keyed: usize, rng: &mut SplitMix64) -> History {
             f: f.into(),
             key,
             value: rng.value(),
-            node: (rng.below(3) == 0).then(|| format!("n{}", rng.below(3)).into()),
-            error: (rng.below(9) == 0).then(|| "slow".into()),
-            path: vec!["n1".into(); (rng.below(8) / 6) as usize],
+            node: (rng.under(3) == 0).then(|| format!("n{}", rng.under(3)).into()),
+            error: (rng.under(9) == 0).then(|| "slow".into()),
+            path: vec!["n1".into(); (rng.under(8) / 6) as usize],
         };
         made.push_at(event, position);
     }
@@ -120,10 +114,10 @@ fn read_both_ways(bytes: &[u8]) -> Result<History, String> {
 #[test]
 fn chunks_may_end_anywhere() {
     for seed in 0..60 {
-        let mut rng = SplitMix64(seed);
-        let (events, keyed) = (rng.below(40) as usize, rng.below(60) as usize);
+        let mut rng = Chance::new(seed);
+        let (events, keyed) = (rng.under(40) as usize, rng.under(60) as usize);
         let history = history(events, keyed, &mut rng);
-        let ends: Vec<usize> = (0..events).filter(|_| rng.below(4) == 0).collect();
+        let ends: Vec<usize> = (0..events).filter(|_| rng.under(4) == 0).collect();
         for ends in [vec![], ends, (0..events).collect()] {
             let read = read_both_ways(&in_chunks(&history, &ends)).expect("a valid native history");
             assert_eq!(read.events, history.events, "{ends:?}");
@@ -135,7 +129,7 @@ fn chunks_may_end_anywhere() {
 /// A file truncated at any byte yields the events of its complete chunks, without an error.
 #[test]
 fn torn_at_every_byte() {
-    let history = history(30, 9, &mut SplitMix64(7));
+    let history = history(30, 9, &mut Chance::new(7));
     let ends = [3, 4, 11, 20];
     let bytes = in_chunks(&history, &ends);
     let mut whole = Vec::new();
@@ -163,7 +157,7 @@ fn torn_at_every_byte() {
 #[test]
 #[ignore = "slow, in CI"]
 fn damaged_at_every_byte() {
-    let history = history(24, 5, &mut SplitMix64(3));
+    let history = history(24, 5, &mut Chance::new(3));
     let bytes = in_chunks(&history, &[2, 9, 10, 17]);
     let (mut refused, mut read) = (0, 0);
     for at in MAGIC.len() + 4..bytes.len() {

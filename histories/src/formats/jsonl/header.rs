@@ -1,9 +1,12 @@
 //! The header line, which identifies the format and describes the run.
 
-use super::{VERSION, write_member, write_names};
+use serde::de::DeserializeOwned;
+
+use super::{VERSION, write_member};
 use crate::formats::error::ReadErrorKind;
 use crate::history::{FailedCas, Header, RunInfo};
 use crate::json;
+use crate::typed::from_value;
 use crate::value::Value;
 
 /// The value of the header's `format` field.
@@ -46,44 +49,38 @@ pub(crate) fn read_header(header: &Value) -> Result<(Header, FailedCas), ReadErr
     };
     let run = match header.get("run") {
         None | Some(Value::Nil) => None,
-        Some(run @ Value::Map(_)) => {
-            Some(read_run(run).map_err(|(name, wanted)| malformed(name, wanted, run.get(name)))?)
-        }
+        Some(run @ Value::Map(_)) => Some(read_run(run).map_err(|name| {
+            let wanted = match name {
+                "nodes" | "faults" => "a list of strings",
+                "clients" | "seed" => "a number that is not negative",
+                _ => "a string",
+            };
+            malformed(name, wanted, run.get(name))
+        })?),
         other => return Err(malformed("run", "an object", other)),
     };
     Ok((Header { run }, failed_cas))
 }
 
-/// Parses the `run` object. Missing fields default to empty or zero.
-fn read_run(run: &Value) -> Result<RunInfo, (&'static str, &'static str)> {
-    let text = |name: &'static str| match run.get(name) {
-        None => Ok(String::new()),
-        Some(value) => value.as_text().map(str::to_owned).ok_or((name, "a string")),
-    };
-    let number = |name: &'static str| match run.get(name) {
-        None => Ok(0),
-        Some(value) => value
-            .as_u64()
-            .ok_or((name, "a number that is not negative")),
-    };
-    let texts = |name: &'static str| match run.get(name) {
-        None => Ok(Vec::new()),
-        Some(value) => value
-            .as_list()
-            .and_then(|list| {
-                list.iter()
-                    .map(|v| v.as_text().map(str::to_owned))
-                    .collect()
-            })
-            .ok_or((name, "a list of strings")),
-    };
+/// Parses the `run` object, or returns the field that is wrong. A missing one is empty or zero.
+fn read_run(run: &Value) -> Result<RunInfo, &'static str> {
+    fn field<T: DeserializeOwned + Default>(
+        run: &Value,
+        name: &'static str,
+    ) -> Result<T, &'static str> {
+        run.get(name)
+            .map_or(Some(T::default()), from_value)
+            .ok_or(name)
+    }
+    // A large seed is kept as text.
+    let number = |name| run.get(name).map_or(Some(0), Value::as_u64).ok_or(name);
     Ok(RunInfo {
-        system: text("system")?,
-        workload: text("workload")?,
-        model: text("model")?,
-        nodes: texts("nodes")?,
+        system: field(run, "system")?,
+        workload: field(run, "workload")?,
+        model: field(run, "model")?,
+        nodes: field(run, "nodes")?,
         clients: number("clients")?,
-        faults: texts("faults")?,
+        faults: field(run, "faults")?,
         seed: number("seed")?,
     })
 }
@@ -91,20 +88,13 @@ fn read_run(run: &Value) -> Result<RunInfo, (&'static str, &'static str)> {
 /// Writes the first line.
 pub(crate) fn write_header(header: &Header, failed_cas: FailedCas, out: &mut Vec<u8>) {
     out.extend_from_slice(b"{\"format\":");
-    json::write_text(FORMAT, out);
-    out.extend_from_slice(format!(",\"version\":{VERSION}").as_bytes());
+    json::write(FORMAT, out);
+    write_member("version", &VERSION, out);
     if failed_cas == FailedCas::Observed {
         write_member("failed_cas", OBSERVED, out);
     }
     if let Some(run) = &header.run {
-        out.extend_from_slice(b",\"run\":{\"system\":");
-        json::write_text(&run.system, out);
-        write_member("workload", &run.workload, out);
-        write_member("model", &run.model, out);
-        write_names("nodes", &run.nodes, out);
-        out.extend_from_slice(format!(",\"clients\":{}", run.clients).as_bytes());
-        write_names("faults", &run.faults, out);
-        out.extend_from_slice(format!(",\"seed\":{}}}", run.seed).as_bytes());
+        write_member("run", run, out);
     }
     out.extend_from_slice(b"}\n");
 }

@@ -1,14 +1,16 @@
 //! Reads a history file in sections of whole lines or chunks. Each can be read again by its start.
 
 use std::fs::File;
-use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom};
+use std::io::{BufReader, Read, Seek, SeekFrom};
 
 use crate::formats::error::{ReadError, ReadErrorKind};
-use crate::formats::{Encoding, binary, jsonl};
+use crate::formats::fields::Style;
+use crate::formats::input::unreadable;
+use crate::formats::lines::Lines;
+use crate::formats::tail::LINE_BYTES_MAX;
+use crate::formats::threads::next_block;
+use crate::formats::{Encoding, binary};
 use crate::history::History;
-
-/// The line length limit. Whitewater's events are shorter.
-const LINE_BYTES_MAX: u64 = 64 << 20;
 
 /// The start of a section, with the counts that error messages need.
 #[derive(Debug, Clone, Copy, Default)]
@@ -45,21 +47,15 @@ impl Sections {
     }
 
     fn read_lines(&mut self, start: &mut Start) -> Result<History, ReadError> {
-        let mut text = Vec::with_capacity(self.section_bytes as usize + 4096);
-        (&mut self.file)
-            .take(self.section_bytes)
-            .read_to_end(&mut text)
-            .map_err(unreadable)?;
-        let mut rest = (&mut self.file).take(LINE_BYTES_MAX);
-        rest.read_until(b'\n', &mut text).map_err(unreadable)?;
-        let is_overlong = rest.limit() == 0;
-        let mut lines = jsonl::Lines::new(start.offset == 0);
-        lines.count = start.records;
-        lines.read(&text, true)?;
+        let mut source = (&mut self.file).take(self.section_bytes + LINE_BYTES_MAX as u64);
+        let (mut text, mut lines) = (Vec::new(), Lines::new(Style::Json, start.offset == 0));
+        next_block(&mut source, self.section_bytes, &mut text)?;
+        lines.count = start.records as u32;
+        lines.read(&text)?;
         let malformed =
             |what: &str, line| Err(ReadErrorKind::Malformed(what.to_owned()).at_line(line));
-        if is_overlong {
-            return malformed("the line is longer than 64 MiB", lines.count);
+        if source.limit() == 0 {
+            return malformed("the line is longer than 64 MiB", lines.count as usize);
         }
         if !lines.builder.is_stamped() {
             return malformed(
@@ -67,11 +63,7 @@ impl Sections {
                 start.records + 1,
             );
         }
-        start.records = lines.count;
+        start.records = lines.count as usize;
         Ok(lines.finish())
     }
-}
-
-pub(super) fn unreadable(error: io::Error) -> ReadError {
-    ReadErrorKind::Unreadable(error).nowhere()
 }

@@ -5,12 +5,13 @@ use std::io::{BufRead, BufReader};
 use std::ops::Range;
 use std::path::Path;
 
-use super::sections::{Sections, Start, unreadable};
-use super::{Keys, Parts, in_file, own_encoding};
+use super::sections::{Sections, Start};
+use super::{Keys, Parts, own_encoding};
 use crate::event::EventType;
 use crate::events::{Events, NEMESIS};
 use crate::formats::Encoding;
 use crate::formats::error::ReadError;
+use crate::formats::input::unreadable;
 use crate::history::History;
 use crate::validate;
 
@@ -42,7 +43,7 @@ impl Splitter {
     /// Fails if the file cannot be read.
     pub(crate) fn open(path: &Path, memory_bytes: u64) -> Result<Option<Splitter>, ReadError> {
         let name = path.display().to_string();
-        let failed = |error| in_file(&name, unreadable(error));
+        let failed = |error| unreadable(error).in_file(&name);
         // A pipe cannot be read twice. The reader of whole files reports a missing one.
         let length = path
             .metadata()
@@ -92,7 +93,7 @@ impl Splitter {
     pub(crate) fn finish(mut self) -> Result<Option<Parts>, ReadError> {
         while self
             .index_section()
-            .map_err(|error| in_file(&self.indexed.name, error))?
+            .map_err(|error| error.in_file(&self.indexed.name))?
         {}
         self.indexed.parts = self.divide();
         Ok((self.has_keys && self.indexed.count() > 1).then_some(self.indexed))

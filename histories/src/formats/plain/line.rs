@@ -1,20 +1,8 @@
 //! Scans a line eight bytes at a time.
 
-/// Packs a string of up to eight bytes into a little-endian word.
-pub(super) const fn word_of(text: &str) -> u64 {
-    let bytes = text.as_bytes();
-    let mut word = 0;
-    let mut at = bytes.len();
-    while at > 0 {
-        at -= 1;
-        word = word << 8 | bytes[at] as u64;
-    }
-    word
-}
-
 /// Returns the lowest `count` bytes of a word. `count` must be 1 to 8.
 #[inline]
-pub(super) const fn low(word: u64, count: usize) -> u64 {
+const fn low(word: u64, count: usize) -> u64 {
     word & (u64::MAX >> (64 - 8 * count))
 }
 
@@ -23,12 +11,6 @@ pub(super) enum Text<'a> {
     /// One to seven bytes, also packed into a word.
     Short(u64, &'a [u8]),
     Long(&'a [u8]),
-}
-
-impl Text<'_> {
-    pub(crate) fn not_empty(self) -> Option<Self> {
-        (!matches!(self, Text::Long([]))).then_some(self)
-    }
 }
 
 /// Repeats `byte` in all eight bytes of a word.
@@ -47,18 +29,8 @@ impl<'a> Line<'a> {
     /// Consumes a line ending, or accepts the end of the text.
     #[inline]
     pub(crate) fn end(&mut self) -> Option<()> {
-        match self.text.get(self.at..)? {
-            [] => Some(()),
-            [b'\n', ..] => {
-                self.at += 1;
-                Some(())
-            }
-            [b'\r', b'\n', ..] => {
-                self.at += 2;
-                Some(())
-            }
-            _ => None,
-        }
+        (self.peek().is_none() || self.take(b'\n') || self.take_between(["\r", "\n"], ""))
+            .then_some(())
     }
 
     /// Parses a non-negative integer of up to sixteen digits. The caller must check the next byte,
@@ -69,7 +41,7 @@ impl<'a> Line<'a> {
         let (mut number, mut digits) = self.digits()?;
         if digits == 8 {
             let (lower, more) = self.digits()?;
-            number = number * TENS[more] + lower;
+            number = number * 10_u64.pow(more as u32) + lower;
             digits += more;
             if more == 8 && self.peek()?.is_ascii_digit() {
                 return None;
@@ -104,11 +76,38 @@ impl<'a> Line<'a> {
         Some(if negative { -number } else { number })
     }
 
-    /// Consumes `word` if it is next.
+    /// Consumes `word` with these marks around it, if they are next.
     #[inline(always)]
-    pub(crate) fn constant(&mut self, word: &[u8]) -> Option<()> {
-        let rest = self.text.get(self.at..)?;
-        rest.starts_with(word).then(|| self.at += word.len())
+    pub(crate) fn take_between(&mut self, [before, after]: [&str; 2], word: &str) -> bool {
+        let length = before.len() + word.len() + after.len();
+        let is_next = self
+            .text
+            .get(self.at..self.at + length)
+            .is_some_and(|next| {
+                next.starts_with(before.as_bytes())
+                    && next[before.len()..].starts_with(word.as_bytes())
+                    && next.ends_with(after.as_bytes())
+            });
+        if is_next {
+            self.at += length;
+        }
+        is_next
+    }
+
+    /// Parses a mark and the plain name after it.
+    #[inline]
+    pub(crate) fn keyword(&mut self, mark: u8) -> Option<Text<'a>> {
+        self.expect(mark)?;
+        let (begin, word) = (self.at, self.word()?);
+        while (self.peek()).is_some_and(|it| it.is_ascii_alphanumeric() || b"-_.".contains(&it)) {
+            self.at += 1;
+        }
+        let name = &self.text[begin..self.at];
+        match name.len() {
+            0 => None,
+            length @ ..8 => Some(Text::Short(low(word, length), name)),
+            _ => Some(Text::Long(name)),
+        }
     }
 
     /// Parses a quoted ASCII string without escapes or control characters.
@@ -171,13 +170,6 @@ impl<'a> Line<'a> {
     }
 
     #[inline(always)]
-    pub(crate) fn next(&mut self) -> Option<u8> {
-        let next = self.peek()?;
-        self.at += 1;
-        Some(next)
-    }
-
-    #[inline(always)]
     pub(crate) fn take(&mut self, byte: u8) -> bool {
         let next = self.peek() == Some(byte);
         self.at += usize::from(next);
@@ -189,19 +181,6 @@ impl<'a> Line<'a> {
         self.take(byte).then_some(())
     }
 }
-
-/// Powers of ten.
-const TENS: [u64; 9] = [
-    1,
-    10,
-    100,
-    1_000,
-    10_000,
-    100_000,
-    1_000_000,
-    10_000_000,
-    100_000_000,
-];
 
 /// Returns a mask with the high bit set in the first byte that ends a plain string: a quote, a
 /// backslash, a control character or a non-ASCII byte. Higher bits may be wrong.

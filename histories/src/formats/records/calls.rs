@@ -1,20 +1,24 @@
 //! Makes the name, argument and result of an operation from the fields of its record.
 
-use std::borrow::Cow;
+mod qualifiers;
+
+use std::sync::Arc;
 
 use basics::{Error, Result};
-use rustc_hash::FxHashSet;
+use rustc_hash::FxHashMap;
 
 use super::mapping::Mapping;
 use super::names::{Role, Scope, is_in, plain};
+use super::origin::Guess;
 use super::outcomes::{self, Meaning, word_of};
-use super::roles::Record;
+use super::record::{Field, Record};
 use super::successes::has_ok_in_output;
+use crate::events::{Events, Packed, Symbol};
 use crate::tuples::QUERIES;
 use crate::value::Value;
 
 /// The models' names of operations, each with the other usual ones.
-const NAMES: [(&str, &str); 12] = [
+const NAMES: [(&str, &str); 15] = [
     ("get", "get"),
     ("read", "read r load"),
     ("put", "put set"),
@@ -22,6 +26,9 @@ const NAMES: [(&str, &str); 12] = [
     ("append", "append"),
     ("delete", "delete del"),
     ("cas", "cas compareandswap compareandset"),
+    ("put-if-absent", "putifabsent setifabsent setnx"),
+    ("delete-if-equal", "deleteifequal compareanddelete"),
+    ("delete-range", "deleterange deleteprefix"),
     ("enqueue", "enqueue enq"),
     ("dequeue", "dequeue deq"),
     ("increment", "increment incr inc"),
@@ -47,9 +54,6 @@ pub(super) fn is_name(text: &str) -> bool {
 }
 
 fn usual_name(text: &str) -> Option<&'static str> {
-    if let Some((own, _)) = NAMES.iter().find(|(own, _)| *own == text) {
-        return Some(own);
-    }
     let text = String::from_iter(plain(text));
     let mut names = NAMES.iter();
     names.find(|it| is_in(it.1, &text)).map(|it| it.0)
@@ -67,7 +71,7 @@ pub(super) fn is_zero(value: &Value) -> bool {
 }
 
 /// Something that a history shows, and that bears on how all of it is read.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, Copy)]
 pub(super) enum Sign {
     /// A query returned null.
     NullResult,
@@ -84,32 +88,80 @@ pub(super) enum Sign {
     DeleteFound,
     DeleteMissing,
     Versions,
+    Tokens,
+    Lifetimes,
+}
+
+/// A set of signs.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Signs(u32);
+
+impl Signs {
+    pub(crate) fn has(self, sign: Sign) -> bool {
+        self.0 & 1 << sign as u32 != 0
+    }
+
+    fn add(&mut self, sign: Sign) {
+        self.0 |= 1 << sign as u32;
+    }
+
+    /// Returns true if records were read in a way that later ones disproved.
+    pub(crate) fn are_contradictory(self) -> bool {
+        self.has(Sign::NullResult) && self.has(Sign::EmptyResult)
+            || self.has(Sign::DeleteFound) && self.has(Sign::DeleteMissing)
+    }
+}
+
+/// What an operation was asked to do.
+pub(super) struct Call {
+    pub f: Arc<str>,
+    pub symbol: Symbol,
+    pub key: Packed,
+    pub argument: Packed,
+    /// The argument of the grant of a lease that gives its key a lifetime.
+    pub grant: Option<Packed>,
+    /// Whether only a name made a `cas` of it.
+    pub is_inferred: bool,
 }
 
 /// Reads calls, and collects what they show.
 pub(super) struct Calls<'m> {
     mapping: &'m Mapping,
+    /// The initial value that the user or the file gives.
+    pub initial: Option<Value>,
+    /// The roles that some record has.
+    pub roles: Vec<Role>,
+    /// The names of operations, and whether the log has each for a `delete`.
+    names: FxHashMap<Packed, (Arc<str>, Symbol, bool)>,
+    /// The last owner that each client has named.
+    owners: FxHashMap<Packed, Packed>,
+    leases: u64,
     /// What an earlier pass over the same records showed.
-    earlier: FxHashSet<Sign>,
-    pub signs: FxHashSet<Sign>,
+    earlier: Signs,
+    pub signs: Signs,
     pub assumptions: Vec<&'static str>,
+    pub guesses: Vec<Guess>,
 }
 
 impl<'m> Calls<'m> {
-    pub(crate) fn new(mapping: &'m Mapping, earlier: FxHashSet<Sign>) -> Self {
+    pub(crate) fn new(
+        mapping: &'m Mapping,
+        initial: Option<Value>,
+        roles: Vec<Role>,
+        earlier: Signs,
+    ) -> Self {
         Calls {
             mapping,
+            initial,
+            roles,
+            names: FxHashMap::default(),
+            owners: FxHashMap::default(),
+            leases: 0,
             earlier,
-            signs: FxHashSet::default(),
+            signs: Signs::default(),
             assumptions: Vec::new(),
+            guesses: Vec::new(),
         }
-    }
-
-    /// Returns true if records were read in a way that later ones disproved.
-    pub(crate) fn needs_second_pass(&self) -> bool {
-        let both = |signs: [Sign; 2]| signs.iter().all(|it| self.signs.contains(it));
-        both([Sign::NullResult, Sign::EmptyResult])
-            || both([Sign::DeleteFound, Sign::DeleteMissing])
     }
 
     pub(crate) fn assume(&mut self, assumption: &'static str) {
@@ -118,26 +170,74 @@ impl<'m> Calls<'m> {
         }
     }
 
-    /// Returns the name of the operation.
-    pub(crate) fn name(&mut self, record: &Record<'_>) -> Result<Cow<'m, str>> {
-        let field = record.get(Role::Op)?.filter(|it| !it.value.is_nil());
-        let word = field.map(|it| word_of(it.value));
-        let Some(word) = word.or(record.tag.map(Cow::Borrowed)) else {
+    pub(crate) fn guess(&mut self, guess: Guess) {
+        if !self.guesses.contains(&guess) {
+            self.guesses.push(guess);
+        }
+    }
+
+    /// Reads what this client has asked for.
+    pub(crate) fn call(
+        &mut self,
+        record: &Record<'_>,
+        client: Packed,
+        events: &mut Events,
+    ) -> Result<Call> {
+        let (f, symbol, is_delete) = self.name(record, events)?;
+        let mut call = Call {
+            f,
+            symbol,
+            key: record.value(Role::Key)?.unwrap_or(Packed::NIL),
+            argument: Packed::NIL,
+            grant: None,
+            is_inferred: false,
+        };
+        call.argument = match self.qualify(&mut call, record, (client, is_delete), events)? {
+            Some(argument) => argument,
+            None => self.argument(record, &call.f, events)?,
+        };
+        Ok(call)
+    }
+
+    fn name(
+        &mut self,
+        record: &Record<'_>,
+        events: &mut Events,
+    ) -> Result<(Arc<str>, Symbol, bool)> {
+        let Some(field) = record.get(Role::Op)?.filter(|it| !it.value.is_nil()) else {
             return Err(Error::usage("no field names the operation").with_hint("--field op=NAME"));
         };
-        if let Some(name) = self.mapping.renamed(&word) {
-            return Ok(name.into());
+        if let Some(known) = self.names.get(&field.value) {
+            return Ok(known.clone());
         }
-        let Some(field) = field.filter(|it| it.value.as_text().is_none()) else {
-            let other = || word.to_lowercase().replace('_', "-").into();
-            return Ok(usual_name(&word).map_or_else(other, Cow::Borrowed));
-        };
+        let value = events.value_of(field.value);
+        let (word, mapping) = (word_of(&value), self.mapping);
+        let (usual, other) = (usual_name(&word), word.to_lowercase().replace('_', "-"));
+        let renamed = mapping.renamed(&word).or_else(|| mapping.renamed(usual?));
+        let name = renamed.or_else(|| value.as_text().and(usual.or(Some(&other))));
+        let symbol = events.symbols.intern(match name {
+            Some(name) => name,
+            None => self.coded(record, field, &value)?,
+        });
+        let known = (events.shared_name(symbol), symbol, usual == Some("delete"));
+        self.names
+            .extend(name.map(|_| (field.value, known.clone())));
+        Ok(known)
+    }
+
+    /// Names an operation by Porcupine's numbers and flags.
+    fn coded(
+        &mut self,
+        record: &Record<'_>,
+        field: Field<'_>,
+        code: &Value,
+    ) -> Result<&'static str> {
         // Others number differently. That shows only if arguments and results are kept apart.
-        let is_checkable = field.scope == Scope::Input && !record.has(Role::Value);
-        let has_argument = record.value(Role::Argument)?.is_some_and(|it| !is_zero(it));
-        let has_result = record.value(Role::Result)?.is_some_and(|it| !is_zero(it));
+        let is_checkable = field.column.scope == Scope::Input && !record.has(Role::Value);
+        let [has_argument, has_result] =
+            [Role::Argument, Role::Result].map(|it| record.set_field(it).is_some());
         let is_echo = record.value(Role::Result)? == record.value(Role::Argument)?;
-        let name = match field.value {
+        let name = match code {
             _ if !is_checkable || !self.mapping.operations.is_empty() => None,
             Value::Int(0) | Value::Bool(true) if !has_argument => Some("get"),
             Value::Int(1) | Value::Bool(false) if !has_result || is_echo => Some("put"),
@@ -145,172 +245,188 @@ impl<'m> Calls<'m> {
             Value::Int(2) if has_argument => Some("append"),
             _ => None,
         };
-        self.assume(if field.value.as_int().is_some() {
-            CODES
-        } else {
-            FLAGS
-        });
-        name.map(Cow::Borrowed).ok_or_else(|| {
+        self.assume(code.as_int().map_or(FLAGS, |_| CODES));
+        name.ok_or_else(|| {
             Error::usage(format!(
-                "{field} is {word}, which does not name the operation"
+                "{field} is {code}, which does not name the operation"
             ))
             .with_hint("name each code, as in --op 0=put,1=get")
         })
     }
 
-    /// Returns the argument of the operation `f`.
-    pub(crate) fn argument(&mut self, record: &Record<'_>, f: &str) -> Result<Value> {
-        if let Some(field) = record.stranger {
-            return Err(Error::usage(format!(
-                "the field {field} is not known, and may bear on the {f}"
-            ))
-            .with_hint(format!(
-                "--field ROLE={field} with a role such as key, argument, result, status or \
-                 ignore; or --model-program"
-            )));
-        }
+    /// Returns the argument of the operation `f`, which has no condition but that of a `cas`.
+    fn argument(&mut self, record: &Record<'_>, f: &str, events: &mut Events) -> Result<Packed> {
         let is_query = QUERIES.contains(&f);
         let shared = record.value(Role::Value)?.filter(|_| !is_query);
         let value = record.value(Role::Argument)?.or(shared);
-        let (from, to) = (record.value(Role::From)?, record.value(Role::To)?);
-        let amount = record.value(Role::Amount)?;
-        let version = record.value(Role::ExpectedVersion)?;
-        let pair = |one, other| Value::List(vec![one, other]);
-        match (f, version) {
-            ("transfer", _) if amount.is_some() => {
-                // Go can leave out the account 0.
-                let parts = [("from", from), ("to", to), ("amount", amount)];
-                let parts = parts.map(|(name, it)| (name.into(), it.cloned().unwrap_or(0.into())));
-                return Ok(Value::Map(parts.into()));
+        let (to, amount) = (record.value(Role::To)?, record.value(Role::Amount)?);
+        if f == "transfer" && amount.is_some() {
+            // Go can leave out the account 0.
+            let parts = [
+                ("from", record.value(Role::From)?),
+                ("to", to),
+                ("amount", amount),
+            ];
+            return Ok(map(
+                events,
+                &parts.map(|(name, it)| (name, it.or(Packed::from_int(0)))),
+            ));
+        }
+        if matches!(f, "put" | "write" | "cas")
+            && let Some(version) = record.value(Role::ExpectedVersion)?
+        {
+            if let (Some(_), Some(field)) =
+                (events.text(version), record.first(Role::ExpectedVersion))
+            {
+                return Err(Error::usage(format!(
+                    "{field} is a condition on a tag, and no built-in model has tags"
+                ))
+                .with_hint("--model-program, with a model that keeps each key's tag"));
             }
-            ("put" | "write" | "cas", Some(version)) => {
-                self.signs.insert(Sign::Versions);
-                return Ok(pair(version.clone(), self.written(record, value.or(to))));
-            }
-            ("cas", _) => {
-                return Ok(match (from, to, value) {
-                    (None, None, Some(both @ Value::List(_))) => both.clone(),
-                    (None, None, _) if record.has_unknown_arguments => {
-                        return Err(Error::usage("the cas does not say what it expects")
-                            .with_hint("--field from=NAME,to=NAME"));
-                    }
-                    (None, None, _) if !record.has(Role::From) && !record.has(Role::To) => {
-                        pair(self.held(record, None), self.written(record, value))
-                    }
-                    (None, Some(_), _) => pair(self.held(record, value), self.written(record, to)),
-                    _ => pair(self.held(record, from), self.written(record, to.or(value))),
-                });
-            }
-            _ => {}
+            self.signs.add(Sign::Versions);
+            let new = self.written(record, value.or(to));
+            return Ok(pair(events, version, new));
+        }
+        if f == "cas" {
+            let (old, new) = match (record.value(Role::From)?, to, value) {
+                (None, None, Some(both)) if events.list(both).is_some() => return Ok(both),
+                (None, Some(_), _) => (value, to),
+                (from, ..) => (from, to.or(value)),
+            };
+            let old = self.held(record, old, events);
+            let new = match new {
+                None if record.has(Role::To) && !self.is_empty_initial() => Packed::NIL,
+                None if !record.has(Role::Argument)
+                    && !record.has(Role::Value)
+                    && self.initial.is_none() =>
+                {
+                    self.guess(Guess::EmptyValue);
+                    self.written(record, None)
+                }
+                None if self.initial == Some(Value::Nil) => Packed::NIL,
+                new => self.written(record, new),
+            };
+            return Ok(pair(events, old, new));
         }
         let mut set = [value, to, amount]
             .into_iter()
             .flatten()
-            .filter(|it| !is_zero(it));
+            .filter(|it| !record.is_zero(*it));
         let argument = set.next();
-        if set.any(|it| Some(it) != argument) || from.is_some_and(|it| !is_zero(it)) {
-            return Err(
-                Error::usage(format!("the {f} has more than one argument")).with_hint(format!(
-                    "--field ignore=NAME for the others, or --op {}=cas",
-                    basics::shell_word(f)
-                )),
-            );
+        if set.any(|it| Some(it) != argument) {
+            return Err(Error::usage(format!("the {f} has more than one argument"))
+                .with_hint("--field ignore=NAME for the one that does not count"));
         }
         Ok(match argument.or(value).or(to).or(amount) {
             zero if WRITES.contains(&f) => self.written(record, zero),
-            Some(zero) if !is_query && !is_in("delete acquire release", f) => zero.clone(),
-            _ => argument.cloned().unwrap_or_default(),
+            Some(zero) if !is_query && !matches!(f, "delete" | "acquire" | "release") => zero,
+            _ => argument.unwrap_or(Packed::NIL),
         })
     }
 
-    /// Returns the result of the operation `f`, which was answered with `meaning`.
+    /// Returns the result of a call that was answered with `meaning`.
     pub(crate) fn result(
         &mut self,
         record: &Record<'_>,
-        (f, argument): (&str, &Value),
+        Call { f, argument, .. }: &Call,
         meaning: Option<Meaning>,
-    ) -> Result<Value> {
-        let flag = |role| match record.get(role)?.filter(|it| !it.value.is_nil()) {
-            Some(field) => outcomes::flag(field.value).map(Some).ok_or_else(|| {
-                let found = field.value;
-                Error::usage(format!("expected true or false in {field}, found {found}"))
-            }),
-            None => Ok(None),
-        };
-        let is_no = meaning == Some(Meaning::Negative);
-        let (found, result) = (flag(Role::Found)?, record.value(Role::Result)?);
-        let version = record.value(Role::Version)?;
+        events: &mut Events,
+    ) -> Result<Packed> {
+        let (f, is_no) = (&**f, meaning == Some(Meaning::Negative));
+        let (found, result) = (
+            flag(record, Role::Found, events)?,
+            record.value(Role::Result)?,
+        );
         if QUERIES.contains(&f) {
-            return self.observed(record, f, if is_no { Some(false) } else { found });
+            return self.observed(record, f, if is_no { Some(false) } else { found }, events);
         }
-        let made = version.filter(|it| !is_zero(it));
-        let expected = record.value(Role::ExpectedVersion)?;
-        let next = expected.and_then(|it| Some(Value::Int(it.as_int()?.checked_add(1)?)));
-        let swapped = if f == "cas" {
-            flag(Role::Swapped)?
-        } else {
-            None
-        };
-        let swapped = swapped.or(result.and_then(|it| match it {
-            Value::Bool(swapped) => Some(*swapped),
-            _ => None,
-        }));
-        Ok(match (f, found) {
-            _ if is_no => false.into(),
-            ("cas", _) if swapped == Some(false) => {
-                if result.is_some_and(|it| !is_zero(it)) {
+        let made = record
+            .value(Role::Version)?
+            .filter(|it| !record.is_zero(*it));
+        let is_conditional = matches!(f, "cas" | "cas-many");
+        let swapped = is_conditional
+            .then(|| flag(record, Role::Swapped, events))
+            .transpose()?;
+        let swapped = swapped.flatten().or(result.and_then(Packed::as_bool));
+        let next = || Packed::from_int(record.first(Role::ExpectedVersion)?.value.as_int()? + 1);
+        Ok(match (f, found, made) {
+            ("scan" | "range", ..) => result
+                .or(record.value(Role::Value)?)
+                .unwrap_or(events.pack(&Value::List(Vec::new()))),
+            _ if is_no => Packed::FALSE,
+            _ if is_conditional && swapped == Some(false) => {
+                if result.is_some_and(|it| !record.is_zero(it)) {
                     self.assume("the value that a failed cas returns is not checked");
                 }
-                false.into()
+                Packed::FALSE
             }
-            _ if made.is_some() => {
-                self.signs.insert(Sign::Versions);
-                made.cloned().unwrap_or_default()
+            ("acquire", ..)
+                if swapped != Some(false)
+                    && let Some(token) = self.token(record, events)? =>
+            {
+                map(events, &[("token", Some(token))])
+            }
+            (.., Some(made)) => {
+                self.signs.add(Sign::Versions);
+                made
             }
             // In MIT's 6.5840, a put adds one to the version that it expects.
-            ("put" | "write", _) if next.is_some() => next.unwrap_or_default(),
-            ("cas", _) if swapped.is_some() => true.into(),
-            // A completion may repeat its map of arguments.
-            ("cas", _) if result.is_some() && result == record.value(Role::Input)? => Value::Nil,
-            ("contains", Some(found)) => found.into(),
-            ("delete", Some(found)) => {
-                self.signs.insert(if found {
-                    Sign::DeleteFound
-                } else {
-                    Sign::DeleteMissing
-                });
-                // A harness that never sets the flag in a delete leaves it false.
-                match found || self.earlier.contains(&Sign::DeleteFound) {
-                    true => found.into(),
-                    false => Value::Nil,
-                }
+            ("put" | "write", ..) if let Some(next) = next() => next,
+            _ if is_conditional && swapped.is_some() => Packed::TRUE,
+            // A completion may repeat its map of arguments, or the value that it wrote.
+            ("cas", ..) if result.is_some() && result == record.value(Role::Input)? => Packed::NIL,
+            ("cas" | "put-leased" | "acquire" | "release", ..)
+                if record.is_qualified()
+                    && result.is_some()
+                    && result == record.value(Role::Argument)? =>
+            {
+                Packed::NIL
             }
-            ("txn", _) => result.unwrap_or(argument).clone(),
+            ("contains", Some(found), _) => Packed::from_bool(found),
+            ("delete", Some(true), _) => {
+                self.signs.add(Sign::DeleteFound);
+                Packed::TRUE
+            }
+            ("delete", Some(false), _) => match outcomes::given(self.mapping, f, "not found") {
+                Some(Meaning::Negative) => Packed::FALSE,
+                Some(_) => Packed::NIL,
+                None if self.earlier.has(Sign::DeleteFound) => Packed::FALSE,
+                // A harness that never sets the flag in a delete leaves it false.
+                None => {
+                    self.signs.add(Sign::DeleteMissing);
+                    self.guess(Guess::UnusedFlag);
+                    Packed::NIL
+                }
+            },
+            ("txn", ..) => result.unwrap_or(*argument),
             _ => {
-                let is_void = WRITES.contains(&f) || is_in("delete release", f);
+                let is_void =
+                    WRITES.contains(&f) || matches!(f, "delete" | "release" | "put-leased");
                 let is_void = is_void || (f == "cas" && has_ok_in_output(record));
-                let is_unset = |it: &&Value| is_void && is_zero(it) && **it != false.into();
-                result
-                    .filter(|it| !is_unset(it))
-                    .cloned()
-                    .unwrap_or_default()
+                let is_unset = |it: &Packed| is_void && record.is_zero(*it) && *it != Packed::FALSE;
+                result.filter(|it| !is_unset(it)).unwrap_or(Packed::NIL)
             }
         })
     }
 
     /// Returns what a query saw.
-    fn observed(&mut self, record: &Record<'_>, f: &str, found: Option<bool>) -> Result<Value> {
+    fn observed(
+        &mut self,
+        record: &Record<'_>,
+        f: &str,
+        found: Option<bool>,
+        events: &mut Events,
+    ) -> Result<Packed> {
         let own = record.get(Role::Result)?;
         let shared = record.get(Role::Value)?;
         let shared = shared.filter(|_| self.mapping.path(Role::Result).is_none());
-        let is_set = |value: &Value| !is_zero(value);
-        let (has_own, has_shared) = (
-            own.filter(|it| is_set(it.value)),
-            shared.filter(|it| is_set(it.value)),
-        );
-        self.signs.extend(has_own.map(|_| Sign::OwnResult));
+        let [has_own, has_shared] =
+            [own, shared].map(|it| it.filter(|it| !record.is_zero(it.value)));
+        if has_own.is_some() {
+            self.signs.add(Sign::OwnResult);
+        }
         if let Some(shared) = has_shared.filter(|it| Some(it.value) != own.map(|own| own.value)) {
-            self.signs.insert(Sign::SharedResult);
+            self.signs.add(Sign::SharedResult);
             if let Some(own) = has_own {
                 return Err(Error::usage(format!(
                     "both {own} and {shared} could be the result of the {f}"
@@ -320,87 +436,94 @@ impl<'m> Calls<'m> {
                 )));
             }
         }
-        let field = has_own
-            .or(has_shared)
-            .or(own.filter(|it| !it.value.is_nil()));
-        let field = field.or(shared).or(own);
-        let value = match (found, field) {
-            (Some(false), Some(field)) if is_set(field.value) && !is_placeholder(field.value) => {
-                return Err(Error::usage(format!(
-                    "the {f} found nothing, but {field} is {}",
-                    field.value
-                ))
-                .with_hint("--field ignore=NAME for the field that does not count"));
+        let set = has_own.or(has_shared);
+        let field = set
+            .or(own.filter(|it| !it.value.is_nil()))
+            .or(shared)
+            .or(own);
+        let value = field.map(|it| it.value).filter(|it| !it.is_nil());
+        let value = match (found, set) {
+            (Some(false), Some(field)) if !is_placeholder(field.value, events) => {
+                let value = events.value_of(field.value);
+                return Err(
+                    Error::usage(format!("the {f} found nothing, but {field} is {value}"))
+                        .with_hint("--field ignore=NAME for the field that does not count"),
+                );
             }
-            (Some(false), _) => Value::Nil,
-            (Some(true), field) => match field.filter(|it| !it.value.is_nil()) {
-                Some(field) => self.stored(record, field.value),
-                None => self.omitted(),
+            (Some(false), _) => Packed::NIL,
+            (Some(true), _) => match value {
+                Some(value) => self.stored(record, value),
+                None => self.omitted(record),
             },
-            (None, Some(field)) if field.value.is_nil() && !self.is_empty_initial() => {
-                self.signs.insert(Sign::NullResult);
-                Value::Nil
+            (None, _) if field.is_some() && value.is_none() && !self.is_empty_initial() => {
+                self.signs.add(Sign::NullResult);
+                Packed::NIL
             }
-            (None, field) => {
-                self.signs
-                    .extend(field.is_none().then_some(Sign::AbsentResult));
-                self.held(record, field.map(|it| it.value).filter(|it| !it.is_nil()))
+            (None, _) => {
+                if field.is_none() {
+                    self.signs.add(Sign::AbsentResult);
+                }
+                self.held(record, value, events)
             }
         };
         Ok(match record.value(Role::Version)? {
             Some(version) if found != Some(false) => {
-                self.signs.insert(Sign::Versions);
+                self.signs.add(Sign::Versions);
                 // The version tells an empty value from a missing key.
-                let is_empty = value.is_nil() && !is_zero(version);
-                Value::List(vec![
-                    version.clone(),
-                    if is_empty { self.omitted() } else { value },
-                ])
+                let is_empty = value.is_nil() && !record.is_zero(version);
+                pair(
+                    events,
+                    version,
+                    if is_empty {
+                        self.omitted(record)
+                    } else {
+                        value
+                    },
+                )
             }
             _ => value,
         })
     }
 
     /// Returns a value that an operation saw or expected. It is nil if it stands for a missing key.
-    fn held(&mut self, record: &Record<'_>, value: Option<&Value>) -> Value {
-        let is_stated = self
-            .mapping
-            .initial
-            .as_ref()
-            .is_some_and(|initial| match initial {
-                // Other keys start as missing.
-                Value::Map(keys) => keys.iter().any(|(_, value)| value.as_text() == Some("")),
-                _ => true,
-            });
-        let is_plain = is_stated || self.earlier.contains(&Sign::NullResult);
-        match value {
-            None if is_stated && self.mapping.initial.as_ref().is_some_and(is_zero) => {
-                self.mapping.initial.clone().unwrap_or_default()
-            }
-            None => Value::Nil,
-            Some(value) if value.as_text() == Some("") && !is_plain => {
+    fn held(&mut self, record: &Record<'_>, value: Option<Packed>, events: &mut Events) -> Packed {
+        let is_stated = || match &self.initial {
+            // Other keys start as missing.
+            Some(Value::Map(keys)) => keys.iter().any(|(_, value)| value.as_text() == Some("")),
+            initial => initial.is_some(),
+        };
+        match (value, &self.initial) {
+            (None, Some(initial)) if is_zero(initial) && is_stated() => events.pack(initial),
+            (None, _) => Packed::NIL,
+            (Some(value), _)
+                if value == record.empty()
+                    && !is_stated()
+                    && !self.earlier.has(Sign::NullResult) =>
+            {
                 if !record.has(Role::Version) {
-                    self.signs.insert(Sign::EmptyResult);
+                    self.signs.add(Sign::EmptyResult);
                     self.assume(BLANK);
                 }
-                Value::Nil
+                Packed::NIL
             }
-            Some(value) => self.stored(record, value),
+            (Some(value), _) => self.stored(record, value),
         }
     }
 
     /// Returns the value that an update stores.
-    fn written(&mut self, record: &Record<'_>, value: Option<&Value>) -> Value {
-        let is_null = [Role::Argument, Role::Value]
-            .iter()
-            .any(|it| record.has(*it));
+    fn written(&mut self, record: &Record<'_>, value: Option<Packed>) -> Packed {
+        // Without a flag, such a log cannot tell an empty value from a missing key in a result either.
+        let is_null = record.has(Role::Argument)
+            || record.has(Role::Value)
+            || self.initial == Some(Value::Nil)
+                && !self.roles.contains(&Role::Found)
+                && !self.earlier.has(Sign::NullResult);
         let value = match value {
             Some(value) => self.stored(record, value),
-            None if is_null && !self.is_empty_initial() => Value::Nil,
-            None => self.omitted(),
+            None if is_null && !self.is_empty_initial() => Packed::NIL,
+            None => self.omitted(record),
         };
-        let is_empty = value.as_text() == Some("");
-        self.signs.insert(if is_empty {
+        self.signs.add(if value == record.empty() {
             Sign::EmptyWrite
         } else {
             Sign::Write
@@ -410,29 +533,61 @@ impl<'m> Calls<'m> {
 
     /// Porcupine's register starts as 0, and ours as nil. Swapping the two keeps every verdict, also
     /// in a converted file.
-    fn stored(&mut self, record: &Record<'_>, value: &Value) -> Value {
-        let has_flags = matches!(record.value(Role::Op), Ok(Some(Value::Bool(_))));
-        let is_porcupines = has_flags && self.mapping.operations.is_empty();
-        if is_porcupines && *value == Value::Int(0) && self.mapping.initial.is_none() {
+    fn stored(&mut self, record: &Record<'_>, value: Packed) -> Packed {
+        let has_flags = || {
+            record
+                .first(Role::Op)
+                .is_some_and(|op| op.value.as_bool().is_some())
+        };
+        if value.as_int() == Some(0)
+            && has_flags()
+            && self.mapping.operations.is_empty()
+            && self.initial.is_none()
+        {
             self.assume(ZERO);
-            return Value::Nil;
+            return Packed::NIL;
         }
-        value.clone()
+        value
     }
 
     fn is_empty_initial(&self) -> bool {
-        self.mapping.initial.as_ref().and_then(Value::as_text) == Some("")
+        self.initial.as_ref().and_then(Value::as_text) == Some("")
     }
 
     /// Returns the zero value that Go leaves out.
-    fn omitted(&self) -> Value {
-        match self.mapping.initial {
-            Some(Value::Int(0)) => Value::Int(0),
-            _ => "".into(),
+    fn omitted(&self, record: &Record<'_>) -> Packed {
+        match self.initial {
+            Some(Value::Int(0)) => Packed::from_u32(0),
+            _ => record.empty(),
         }
     }
 }
 
-pub(super) fn is_placeholder(value: &Value) -> bool {
-    *value == Value::Int(-1) || value.as_text().is_some_and(outcomes::is_like_status)
+/// Uses the flag with this role.
+fn flag(record: &Record<'_>, role: Role, events: &Events) -> Result<Option<bool>> {
+    let Some(field) = record.get(role)?.filter(|it| !it.value.is_nil()) else {
+        return Ok(None);
+    };
+    let found = events.value_of(field.value);
+    let refuse = || Error::usage(format!("expected true or false in {field}, found {found}"));
+    outcomes::flag(&found).map(Some).ok_or_else(refuse)
+}
+
+fn pair(events: &mut Events, first: Packed, second: Packed) -> Packed {
+    let begin = events.table.begin();
+    events.table.add(first);
+    events.table.add(second);
+    events.table.end_list(begin)
+}
+
+/// Makes a map of the members that have a value.
+fn map(events: &mut Events, members: &[(&str, Option<Packed>)]) -> Packed {
+    let entries = (members.iter())
+        .filter_map(|(name, value)| Some(((*name).into(), events.value_of((*value)?))));
+    let map = Value::Map(entries.collect());
+    events.pack(&map)
+}
+
+pub(super) fn is_placeholder(value: Packed, events: &Events) -> bool {
+    value.as_int() == Some(-1) || events.text(value).is_some_and(outcomes::is_like_status)
 }

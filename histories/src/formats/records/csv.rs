@@ -5,8 +5,7 @@ use csv::{ReaderBuilder, StringRecord};
 
 use super::mapping::Mapping;
 use super::names::{self, Role, is_in};
-use super::table::Row;
-use super::{Lines, Surroundings, malformed, malformed_at, times};
+use super::{AddRow, Lines, Row, Surroundings, malformed, malformed_at, times};
 use crate::formats::error::{ReadError, ReadErrorKind};
 use crate::json;
 use crate::scanner::Scanner;
@@ -69,11 +68,10 @@ fn find_header(text: &str, mapping: &Mapping) -> Option<Header> {
             ..first
         });
     }
-    let of_records = headers(text).find(|header| {
+    headers(text).find(|header| {
         let has = |role| header.names.iter().any(|name| mapping.gives(name, role));
-        has(Role::Call) && has(Role::Return)
-    });
-    of_records.or_else(|| headers(text).find(|header| is_of_events(&header.names, mapping)))
+        has(Role::Call) && has(Role::Return) || is_of_events(&header.names, mapping)
+    })
 }
 
 fn is_of_events(columns: &[String], mapping: &Mapping) -> bool {
@@ -96,19 +94,19 @@ pub(super) fn has_header(text: &str, mapping: &Mapping) -> bool {
 pub(super) fn read(
     text: &str,
     mapping: &Mapping,
-    add: &mut dyn FnMut(Row<'_>) -> Result<()>,
+    add: &mut AddRow<'_>,
 ) -> Result<Surroundings, ReadError> {
     let header = find_header(text, mapping).ok_or_else(|| no_header(text))?;
     let names = Vec::from_iter(header.names.iter().map(|it| bare(it).to_owned()));
     let keys = Vec::from_iter(names.iter().map(|name| Value::from(&**name)));
     let is_padded = header.names.iter().any(|name| name.trim() != name);
     let mut rows = reader(&text[header.end..], header.delimiter);
-    let (mut cells, mut lines) = (StringRecord::new(), Lines::new(text.as_bytes()));
-    let mut trimmed = Vec::new();
+    let (mut cells, mut lines) = (StringRecord::new(), Lines::new(text));
+    let (mut trimmed, mut members) = (Vec::new(), Vec::new());
     loop {
         // The reader's position is before any empty lines.
         let rest = &text[header.end + rows.position().byte() as usize..];
-        let line = lines.at(text.len() - rest.trim_start_matches(['\r', '\n']).len());
+        let (line, column) = lines.at(text.len() - rest.trim_start_matches(['\r', '\n']).len());
         let refuse = |what: Error| malformed_at(line, what);
         if !rows
             .read_record(&mut cells)
@@ -132,7 +130,7 @@ pub(super) fn read(
             return Err(ReadErrorKind::CutOff(what).at_line(line as usize));
         }
         trimmed.clear();
-        let mut members = Vec::with_capacity(cells.len());
+        members.clear();
         for (at, cell) in cells.iter().enumerate() {
             let value = value_of(bare(cell), &header).map_err(refuse)?;
             if !is_padded && cell.trim() != cell {
@@ -154,12 +152,19 @@ pub(super) fn read(
                 }
             }
         }
-        let (record, trimmed) = (&Value::Map(members), Some(&trimmed[..]));
-        add(Row {
-            trimmed,
-            ..Row::new(record, line)
-        })
-        .map_err(refuse)?;
+        let (mut row, marks) = (Value::Map(members), Default::default());
+        add(&mut Row {
+            record: &mut row,
+            line,
+            column,
+            trimmed: &trimmed,
+            marks,
+        })?;
+        members = if let Value::Map(members) = row {
+            members
+        } else {
+            Vec::new()
+        };
     }
 }
 

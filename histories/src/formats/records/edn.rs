@@ -1,10 +1,7 @@
 //! Finds the rows in EDN: maps in a sequence, in vectors or lists, or in one such member of a map.
 
-use basics::Result;
-
-use super::table::Row;
-use super::{Lines, Mapping, Surroundings, json, malformed_at};
-use crate::edn::Reader;
+use super::{AddRow, Lines, Mapping, Row, Surroundings, json};
+use crate::edn::{Marks, Reader};
 use crate::formats::error::ReadError;
 use crate::scanner::SyntaxError;
 use crate::value::Value;
@@ -13,46 +10,70 @@ use crate::value::Value;
 pub(super) fn read(
     text: &str,
     mapping: &Mapping,
-    add: &mut dyn FnMut(Row<'_>) -> Result<()>,
+    add: &mut AddRow<'_>,
 ) -> Result<Surroundings, ReadError> {
-    let failed = |error: SyntaxError| Lines::new(text.as_bytes()).locate(&error);
-    let (mut reader, mut lines) = (Reader::lenient(text), Lines::new(text.as_bytes()));
-    let (mut surroundings, mut close) = (Surroundings::default(), None);
-    let mut is_first = true;
-    while close.is_some() || !reader.at_end().map_err(failed)? {
-        match (reader.peek().map_err(failed)?, close) {
+    let (mut reader, mut lines) = (Reader::lenient(text), Lines::new(text));
+    let (mut around, mut close, mut is_first) = (Surroundings::default(), None, true);
+    while close.is_some() || !reader.at_end().map_err(|it| lines.locate(&it))? {
+        let offset = reader.offset();
+        match (reader.peek().map_err(|it| lines.locate(&it))?, close) {
             (Some(open @ (b'[' | b'(')), None) => {
                 reader.open();
                 close = Some(if open == b'[' { b']' } else { b')' });
-                surroundings.lists += 1;
+                around.lists += 1;
             }
             (_, Some(bracket)) if reader.take(bracket) => close = None,
-            _ => {
-                let (line, mut members) = (lines.at(reader.offset()), Vec::new());
-                let parsed = reader.map(|name, _, value| members.push((name, value)));
-                parsed.map_err(failed)?;
-                let marks = std::mem::take(&mut reader.marks);
+            (next, _) => {
+                let (line, column) = lines.at(next.map_or(0, |_| {
+                    if close.is_some() {
+                        reader.offset()
+                    } else {
+                        offset
+                    }
+                }));
+                let (mut record, marks) = row(&mut reader).map_err(|it| lines.locate(&it))?;
                 let may_wrap = std::mem::take(&mut is_first)
                     && close.is_none()
-                    && reader.at_end().map_err(failed)?;
-                let rows = match may_wrap.then(|| take_rows(&mut members, mapping)).flatten() {
-                    Some(rows) => {
-                        surroundings.members = members;
-                        rows
-                    }
-                    None => vec![Value::Map(members)],
-                };
-                for (line, record) in (line..).zip(&rows) {
-                    add(Row {
+                    && reader.at_end().is_ok_and(|it| it);
+                let mut rows = None;
+                if let (true, Value::Map(members)) = (may_wrap, &mut record) {
+                    rows = take_rows(members, mapping)
+                        .inspect(|_| around.members = std::mem::take(members));
+                }
+                for (line, record) in (line..).zip(
+                    rows.as_deref_mut()
+                        .unwrap_or(std::slice::from_mut(&mut record)),
+                ) {
+                    add(&mut Row {
+                        record,
+                        line,
+                        column,
+                        trimmed: &[],
                         marks,
-                        ..Row::new(record, line)
-                    })
-                    .map_err(|what| malformed_at(line, what))?;
+                    })?;
                 }
             }
         }
     }
-    Ok(surroundings)
+    around.deviations = reader.deviations();
+    Ok(around)
+}
+
+/// Parses the next map.
+pub(in crate::formats) fn row(reader: &mut Reader<'_>) -> Result<(Value, Marks), SyntaxError> {
+    let (mut members, mut is_keyword) = (Vec::with_capacity(8), false);
+    reader.map(|name, is_word, value| {
+        is_keyword |= is_word && name.as_text() == Some("value");
+        members.push((name, value));
+    })?;
+    let marks = std::mem::take(&mut reader.marks);
+    Ok((
+        Value::Map(members),
+        Marks {
+            is_keyword,
+            ..marks
+        },
+    ))
 }
 
 /// Takes the rows out of a map such as `{:initial 7, :history […]}`. Each then counts as a line.

@@ -1,21 +1,19 @@
 //! Finds the rows in JSON: a sequence of objects, arrays of them, or such arrays in one object.
 
-use basics::{Error, Result};
+use basics::Error;
 
-use super::batches::{Batch, Flush, each_row};
 use super::mapping::Mapping;
 use super::names::{self, Role};
-use super::table::Row;
-use super::{Layout, Lines, Surroundings, Text, malformed_at, shape};
+use super::{AddRow, Lines, Row, Surroundings, Text, malformed_at, shape};
+use crate::edn::Marks;
 use crate::formats::error::ReadError;
+use crate::json::rows::RowParser;
 use crate::json::{next_value, parse, skip_space};
 use crate::scanner::{Scanner, SyntaxError};
 use crate::value::Value;
 
 /// Arrays may be nested this deep, as with one for each client.
 const DEPTH_MAX: usize = 3;
-/// A longer text is worth a second thread.
-const SHORT_BYTES_MAX: usize = 256 << 10;
 
 /// Returns true if the text begins with records, and not with the events of another format.
 pub(super) fn has_records(text: &str, mapping: &Mapping) -> bool {
@@ -79,13 +77,6 @@ pub(super) fn is_one_line(text: &str) -> bool {
     !text.trim_end().contains('\n')
 }
 
-/// Returns true if the text begins like one with a row in each line.
-pub(super) fn has_lines(text: &Text<'_>, mapping: &Mapping) -> bool {
-    let first = text.content().split_once('\n').map(|(first, _)| first);
-    let is_row = |line| matches!(parse(line), Ok(Value::Map(_))) && !is_wrapper(line, mapping);
-    text.layout == Layout::JsonRecords && first.is_some_and(is_row) && !text.is_edn()
-}
-
 fn take(scanner: &mut Scanner<'_>, byte: u8) -> bool {
     skip_space(scanner);
     scanner.take(byte)
@@ -125,33 +116,15 @@ pub(super) fn without_torn_line<'a>(whole: &'a Text<'_>) -> Option<Text<'a>> {
 pub(super) fn read(
     text: &str,
     mapping: &Mapping,
-    add: &mut dyn FnMut(Row<'_>) -> Result<()>,
-) -> Result<Surroundings, ReadError> {
-    each_row(
-        text.len() > SHORT_BYTES_MAX,
-        |batch, flush| parse_rows(text, mapping, batch, flush),
-        |record, (line, count)| {
-            add(Row::new(record, count.unwrap_or(line))).map_err(|what| match count {
-                Some(count @ 2..) => malformed_at(line, what.within(format!("record {count}"))),
-                _ => malformed_at(line, what),
-            })
-        },
-    )
-}
-
-fn parse_rows(
-    text: &str,
-    mapping: &Mapping,
-    batch: &mut Batch,
-    flush: &mut Flush<'_>,
+    add: &mut AddRow<'_>,
 ) -> Result<Surroundings, ReadError> {
     let mut reader = Reader {
         scanner: Scanner::lenient(text),
-        lines: Lines::new(text.as_bytes()),
-        count: is_one_line(text).then_some(0),
+        lines: Lines::new(text),
         lists: 0,
-        batch,
-        flush,
+        parser: RowParser::default(),
+        row: Value::Nil,
+        add,
     };
     let mut around = Surroundings::default();
     if is_wrapper(text, mapping) {
@@ -159,7 +132,7 @@ fn parse_rows(
         reader.until(b'}', |reader| {
             let name = member_name(&mut reader.scanner).map_err(|it| reader.failed(&it))?;
             let name = name.as_text().unwrap_or_default().to_owned();
-            let line = reader.lines.at(reader.scanner.offset());
+            let (line, _) = reader.lines.at(reader.scanner.offset());
             let refuse = |what: &str, remedy: &str| {
                 let hint = format!("{remedy}; --field ignore={name} leaves them out");
                 Err(malformed_at(
@@ -185,32 +158,30 @@ fn parse_rows(
         })?;
     }
     loop {
-        take(&mut reader.scanner, b',');
+        // An excerpt from an array still has its commas.
         skip_space(&mut reader.scanner);
-        match reader.scanner.peek() {
-            None => {
-                return Ok(Surroundings {
-                    lists: reader.lists,
-                    ..around
-                });
-            }
-            Some(_) => reader.item(0)?,
+        reader.scanner.skip_extra_comma();
+        skip_space(&mut reader.scanner);
+        if reader.scanner.peek().is_none() {
+            (around.lists, around.deviations) = (reader.lists, reader.scanner.deviations());
+            return Ok(around);
         }
+        reader.item(0)?;
     }
 }
 
-struct Reader<'a, 'f> {
+struct Reader<'a, 'f, 'g> {
     scanner: Scanner<'a>,
     lines: Lines<'a>,
-    /// The number of records so far, if they are all on one line.
-    count: Option<u32>,
     /// The number of arrays of rows so far.
     lists: usize,
-    batch: &'f mut Batch,
-    flush: &'f mut Flush<'f>,
+    parser: RowParser,
+    /// The last row, to be written over.
+    row: Value,
+    add: &'f mut AddRow<'g>,
 }
 
-impl Reader<'_, '_> {
+impl Reader<'_, '_, '_> {
     /// Reads a record, or an array of records.
     fn item(&mut self, depth: usize) -> Result<(), ReadError> {
         if depth < DEPTH_MAX && take(&mut self.scanner, b'[') {
@@ -219,16 +190,20 @@ impl Reader<'_, '_> {
             return self.until(b']', |reader| reader.item(depth + 1));
         }
         skip_space(&mut self.scanner);
+        let (line, column) = self.lines.at(self.scanner.offset());
         if self.scanner.peek() != Some(b'{') {
-            return Err(self.failed(&self.scanner.error("a record, `{`")));
+            return Err(self.failed(&self.scanner.error("a JSON object, `{`")));
         }
-        let line = self.lines.at(self.scanner.offset());
-        self.count = self.count.map(|count| count.saturating_add(1));
-        match self.batch.parse(&mut self.scanner, (line, self.count)) {
-            Ok(true) => (self.flush)(self.batch),
-            Ok(false) => Ok(()),
-            Err(error) => Err(self.failed(&error)),
-        }
+        let parsed = self.parser.next_into(&mut self.scanner, &mut self.row, 0);
+        parsed.map_err(|error| self.failed(&error))?;
+        let (record, trimmed, marks) = (&mut self.row, &[], Marks::default());
+        (self.add)(&mut Row {
+            record,
+            line,
+            column,
+            trimmed,
+            marks,
+        })
     }
 
     /// Reads items between commas, and the bracket that closes them.
@@ -239,7 +214,12 @@ impl Reader<'_, '_> {
     ) -> Result<(), ReadError> {
         while !take(&mut self.scanner, close) {
             item(self)?;
-            if !take(&mut self.scanner, b',') && self.scanner.peek() != Some(close) {
+            if take(&mut self.scanner, b',') {
+                skip_space(&mut self.scanner);
+                if self.scanner.take_after_comma(close) {
+                    break;
+                }
+            } else if self.scanner.peek() != Some(close) {
                 let expected = format!("`,` or `{}`", char::from(close));
                 return Err(self.failed(&self.scanner.error(expected)));
             }

@@ -49,16 +49,14 @@ pub(super) fn find(
     if bare.is_empty() {
         return Ok(HashMap::new());
     }
-    let mut marked = Vec::from_iter(texts.iter().map(|file| with_marks(file, &bare)));
+    let marked = Vec::from_iter(texts.iter().map(|file| with_marks(file, &bare)));
     let has_marks = marked.iter().any(|file| file.text.contains(MARK));
     let again = has_marks
-        .then(|| Table::read(&mut marked, mapping))
+        .then(|| Table::read(&marked, mapping))
         .transpose()?;
     let events = &again.as_ref().map_or(history, |(again, _)| again).events;
     let literals = events.iter().filter_map(|event| {
-        let mut written = Vec::new();
-        json::write(&event.value, &mut written);
-        let literal = rewrite(str::from_utf8(&written).ok()?, "\"", &bare, str::to_owned)?;
+        let literal = rewrite(&event.value.to_json(), "\"", &bare, str::to_owned)?;
         Some((event.index, literal.replace(MARK, "")))
     });
     Ok(literals.collect())
@@ -74,7 +72,7 @@ fn with_marks<'a>(file: &'a Text<'_>, bare: &HashSet<&str>) -> Text<'a> {
 
 /// The quotes of a cell say nothing of its type. Those of JSON inside a cell are doubled.
 fn quote(file: &Text<'_>) -> &'static str {
-    if file.layout == Layout::Csv {
+    if file.layout == Some(Layout::Csv) {
         "\"\""
     } else {
         "\""

@@ -7,17 +7,17 @@
 mod layout;
 mod order;
 
-use std::borrow::Cow;
-
 use rustc_hash::FxHashMap;
 
 use super::malformed_at;
 use super::mapping::Mapping;
 use super::names::{self, Role};
 use super::shape::{self, Phase};
-use crate::envelope::{Damage, Datum, Entry, Line, Members, Reader, Templates, is_of_runner};
+use crate::envelope::{
+    Damage, Datum, Entry, FIELDS_MAX, Line, Members, Reader, Templates, is_of_runner,
+};
 use crate::formats::error::ReadError;
-use crate::formats::{BYTE_ORDER_MARK, Format, detect, jsonl};
+use crate::formats::{Format, format_of, jsonl};
 use crate::patterns;
 use layout::{Habits, Layout, Layouts};
 use order::Chronology;
@@ -33,9 +33,10 @@ const DAMAGED: &str = "this line has a broken piece of JSON, which may have been
 
 /// A log without its envelopes.
 pub(super) struct Unwrapped {
-    pub lines: Vec<u8>,
+    pub lines: String,
     /// For the verdict.
     pub note: String,
+    pub has_stamps: bool,
     /// Whether only the logger's times give the order.
     pub is_merged: bool,
     /// Whether those are whole seconds.
@@ -43,19 +44,16 @@ pub(super) struct Unwrapped {
 }
 
 /// Returns true if the first operation has an envelope, or is part of a test runner's output.
-pub(super) fn is_logged(beginning: &[u8], mapping: &Mapping) -> bool {
-    let beginning = beginning.strip_prefix(BYTE_ORDER_MARK).unwrap_or(beginning);
-    let has_lines = matches!(detect(beginning), Ok(Format::Jsonl) | Err(_));
-    if !has_lines || jsonl::has_header(beginning) {
+pub(super) fn is_logged(text: &str, mapping: &Mapping) -> bool {
+    let has_lines = matches!(format_of(text.as_bytes()), Ok(Format::Jsonl) | Err(_));
+    if !has_lines || jsonl::has_header(text.as_bytes()) {
         return false;
     }
-    let lines = beginning.split(|byte| *byte == b'\n');
-    let mut closing = lines.clone().rev().take(CLOSING_LINES);
-    let mut has_runner = closing.any(|line| is_of_runner(&String::from_utf8_lossy(line)));
+    let mut has_runner = text.rsplit('\n').take(CLOSING_LINES).any(is_of_runner);
     let (mut reader, layouts) = (Reader::default(), Layouts::new(mapping, Habits::default()));
-    for line in lines.take(LINES_MAX).map(String::from_utf8_lossy) {
-        has_runner |= is_of_runner(&line);
-        match reader.read(&line, &|entry| layouts.is_operation(entry)) {
+    for line in text.split('\n').take(LINES_MAX) {
+        has_runner |= is_of_runner(line);
+        match reader.read(line, &|entry| layouts.is_operation(entry)) {
             Line::Wanted(entry) => return entry.is_logged || has_runner,
             // JSON may span several lines.
             Line::Damaged(damage) => return damage == Damage::Withheld,
@@ -70,17 +68,15 @@ pub(super) fn is_logged(beginning: &[u8], mapping: &Mapping) -> bool {
 }
 
 /// Removes the envelopes. `is_alone` says that no other file is merged with this one.
+/// Unless the text `is_utf8`, it has lost bytes.
 pub(super) fn unwrap(
-    bytes: &[u8],
+    (text, is_utf8): (&str, bool),
     mapping: &Mapping,
     is_alone: bool,
 ) -> Result<Unwrapped, ReadError> {
-    let bytes = bytes.strip_prefix(BYTE_ORDER_MARK).unwrap_or(bytes);
-    let text = str::from_utf8(bytes).map_or_else(|_| String::from_utf8_lossy(bytes), Cow::Borrowed);
-    let is_utf8 = matches!(text, Cow::Borrowed(_));
     let read = |habits, lines_max| {
         let (layouts, mut survey) = (Layouts::new(mapping, habits), Survey::default());
-        let (lines, note) = convert((&text, is_utf8), lines_max, &layouts, &mut survey)?;
+        let (lines, note) = convert((text, is_utf8), lines_max, &layouts, &mut survey)?;
         Ok::<_, ReadError>((lines, note, survey))
     };
     let supposed = read(Habits::default(), LINES_MAX)?.2.habits(is_alone);
@@ -97,8 +93,9 @@ pub(super) fn unwrap(
         lines = read(habits, usize::MAX)?.0;
     }
     Ok(Unwrapped {
-        lines,
+        lines: String::from_utf8(lines).expect("JSON is text"),
         note,
+        has_stamps: survey.stamps > 0,
         is_merged,
         is_coarse: is_merged && !survey.chronology.has_fractions,
     })
@@ -114,11 +111,15 @@ fn convert(
     let (mut reader, mut rows, mapping) = (Reader::default(), Vec::new(), layouts.mapping);
     let (mut first_test, mut skipped, mut is_torn) = (None, 0, false);
     let is_operation = |entry: &Entry| layouts.is_operation(entry);
-    let mut templates = Templates::new(&is_operation, names::may_be_type);
-    let mut of_templates = FxHashMap::default();
+    let mut templates = Templates::new(names::may_be_type);
+    let (mut of_templates, mut are_idle) = (FxHashMap::default(), FxHashMap::default());
     for (number, line) in (1..).zip(patterns::lines(text).take(lines_max)) {
         let refuse = |what: &str| Err(malformed_at(number, what));
-        let (read, template) = templates.read(&mut reader, line.trim_end_matches(['\r', '\n']));
+        let (read, template) = templates.read(
+            &mut reader,
+            line.trim_end_matches(['\r', '\n']),
+            &is_operation,
+        );
         match read {
             Line::Wanted(entry) => {
                 let first_test = first_test.get_or_insert_with(|| reader.test().map(str::to_owned));
@@ -146,6 +147,16 @@ fn convert(
                 };
                 survey.chronology.note(entry, layout.client(entry), number);
                 layouts.write(entry, layout, &mut rows);
+            }
+            // The lines of a template have the same names. Without a client, none is misspelt.
+            Line::Other(entry)
+                if template.is_some_and(|it| {
+                    *are_idle
+                        .entry(it)
+                        .or_insert_with(|| !may_matter(entry, layouts))
+                }) =>
+            {
+                skipped += 1
             }
             Line::Other(entry) if is_misspelt(entry, layouts) => return refuse(MISSPELT),
             Line::Other(entry) if may_matter(entry, layouts) => {
@@ -175,7 +186,7 @@ fn is_data(name: &str, mapping: &Mapping) -> bool {
 
 /// Returns true if some field, however deep, passes the test.
 fn has_field(fields: &Members, test: &dyn Fn(&str, &Datum) -> bool) -> bool {
-    fields.iter().any(|(name, value)| {
+    fields.iter().take(FIELDS_MAX).any(|(name, value)| {
         test(name, value) || value.members().is_some_and(|inner| has_field(inner, test))
     })
 }

@@ -5,13 +5,21 @@ use std::str::FromStr;
 use basics::{Error, Result};
 use strum::VariantNames;
 
+use super::Layout;
 use super::names::{self, Role, Scope, plain};
 use super::outcomes::Meaning;
+use crate::formats::Format;
 use crate::value::Value;
 
 /// How to read records and events. The default knows the usual names.
 #[derive(Debug, Clone, Default)]
 pub struct Mapping {
+    /// The format or the layout that the user named.
+    pub format: Option<Format>,
+    /// See `format`.
+    pub layout: Option<Layout>,
+    /// The nanoseconds in the unit of the times, if the user named it.
+    pub time_unit_ns: Option<u64>,
     /// Whether an operation's argument and result are the record's whole input and output.
     pub is_whole: bool,
     /// The initial value, if the user named one. Zero values then stay as they are written.
@@ -82,14 +90,32 @@ impl Mapping {
 
     /// Returns true if anything is said that the standard names do not say.
     pub fn is_given(&self) -> bool {
-        let words = self.operations.len() + self.statuses.len() + self.invocations.len();
-        self.fields.len() + words + self.no_return.len() > 0
+        !self.fields.is_empty() || self.has_rules()
     }
 
-    /// Returns true if results that differ only in their digits are read alike.
-    pub(super) fn is_blind_to_digits(&self) -> bool {
-        let mut words = self.statuses.iter().map(|(word, _)| word);
-        !self.is_whole && !words.any(|word| word.contains(char::is_numeric))
+    /// Returns true if anything is said of names, statuses or the meaning of times.
+    pub(super) fn has_rules(&self) -> bool {
+        let words = self.operations.len() + self.statuses.len() + self.invocations.len();
+        words + self.no_return.len() > 0 || self.time_unit_ns.is_some()
+    }
+
+    /// Returns true if it leaves events with Jepsen's names as they are, apart from their times.
+    pub(super) fn keeps_standard(&self) -> bool {
+        !self.has_rules()
+            && self.fields.iter().all(|(role, path)| match role {
+                Role::Ignore => !names::is_standard(path),
+                role => *role == Role::Time && path.is_empty(),
+            })
+    }
+
+    /// Returns true if the user has said what orders the events.
+    pub fn settles_order(&self) -> bool {
+        self.path(Role::Time).is_some()
+    }
+
+    /// Returns true if the user has said what this error of the operation `f` means.
+    pub fn explains(&self, f: &str, error: &str) -> bool {
+        super::outcomes::given(self, f, error).is_some()
     }
 
     /// Returns the path that the user gave for a role.
@@ -135,10 +161,8 @@ impl Mapping {
 
     /// Returns the name that the user gave to an operation.
     pub(super) fn renamed(&self, written: &str) -> Option<&str> {
-        let rule = self
-            .operations
-            .iter()
-            .find(|(word, _)| word.eq_ignore_ascii_case(written));
+        let mut rules = self.operations.iter();
+        let rule = rules.find(|(word, _)| word.eq_ignore_ascii_case(written));
         rule.map(|(_, name)| &**name)
     }
 }

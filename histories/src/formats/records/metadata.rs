@@ -5,11 +5,14 @@ use std::collections::BTreeSet;
 use basics::{Error, Result};
 use rustc_hash::FxHashSet;
 
+use super::columns::follow;
 use super::mapping::Mapping;
 use super::names::{self, Role};
-use super::roles::{UNKNOWN_MAX, follow};
 use crate::events::Events;
 use crate::value::Value;
+
+/// At most this many ignored members are named.
+const NAMED_MAX: usize = 20;
 
 /// What headers, and the members around the operations, have said so far.
 #[derive(Default)]
@@ -46,13 +49,13 @@ impl Metadata {
         let names = names::members(members).map(|(name, _)| name);
         let others = names.filter(|name| !mapping.gives(name, Role::Initial));
         self.ignored
-            .extend(others.take(UNKNOWN_MAX).map(str::to_owned));
+            .extend(others.take(NAMED_MAX).map(str::to_owned));
         self.find_initial(members, mapping)
     }
 
     fn find_initial(&mut self, map: &Value, mapping: &Mapping) -> Result<()> {
         if let Some(path) = mapping.path(Role::Initial) {
-            let value = follow(map, path, &mut Vec::new());
+            let value = follow(map, path);
             return value.map_or(Ok(()), |value| self.set(value, mapping));
         }
         let mut members = names::members(map).filter(|(name, _)| !mapping.ignores(name));

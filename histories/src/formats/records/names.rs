@@ -50,6 +50,20 @@ pub(crate) enum Role {
     Amount,
     Version,
     ExpectedVersion,
+    /// A flag: the write needs a missing key.
+    IfAbsent,
+    /// A flag: the write deletes the key.
+    Delete,
+    /// How long a key or a lock lives.
+    TtlMs,
+    TtlS,
+    Lease,
+    /// The fencing token of a lock.
+    Token,
+    Owner,
+    /// What the keys of a scan begin with, or a flag that says so of its key.
+    Prefix,
+    Limit,
     /// A flag: the key exists.
     Found,
     /// A flag: the `cas` swapped.
@@ -70,6 +84,11 @@ impl Role {
     /// Returns true if several fields of a record may have it.
     pub(crate) fn is_shared(self) -> bool {
         matches!(self, Role::Ok | Role::Status | Role::Error | Role::Ignore)
+    }
+
+    /// Returns true if it makes another operation of a plain one, as a condition does.
+    pub(crate) fn is_qualifier(self) -> bool {
+        self == Role::From || (Role::ExpectedVersion..=Role::Limit).contains(&self)
     }
 }
 
@@ -96,7 +115,7 @@ const VALUES: &str = "value val v";
 const VERSIONS: &str = "version ver";
 
 /// Names that mean the same at the top of a record and in its input.
-const OF_REQUESTS: [(Role, &str); 7] = [
+const OF_REQUESTS: [(Role, &str); 11] = [
     (
         Role::Op,
         "op f operation optype opname opkind kind type method action command cmd",
@@ -108,11 +127,41 @@ const OF_REQUESTS: [(Role, &str); 7] = [
     ),
     (
         Role::From,
-        "from old oldvalue oldval expected expect expectedvalue expectedval",
+        "from old oldvalue oldval expected expect expectedvalue expectedval ifvalue ifequal \
+         ifequals ifeq prevvalue startkey fromkey",
     ),
-    (Role::To, "to new newvalue newval arg2"),
+    (
+        Role::To,
+        "to new newvalue newval arg2 endkey tokey rangeend",
+    ),
     (Role::Amount, "amount delta"),
-    (Role::ExpectedVersion, "expectedversion"),
+    (
+        Role::ExpectedVersion,
+        "expectedversion expectversion ifversion ifmatch ifrev ifrevision expectedrev \
+         expectedrevision expectedetag",
+    ),
+    (
+        Role::IfAbsent,
+        "ifabsent ifnotexists ifmissing ifnonematch onlyifabsent createonly mustnotexist nx",
+    ),
+    (Role::Delete, "del delete tombstone"),
+    (Role::Prefix, "prefix keyprefix"),
+    (Role::Limit, "limit"),
+];
+
+/// Names that mean the same in any part of a record.
+const OF_LEASES: [(Role, &str); 5] = [
+    (
+        Role::TtlMs,
+        "ttlms ttlmillis leasems leasettlms lifetimems expiresinms px",
+    ),
+    (
+        Role::TtlS,
+        "ttl ttls ttlsec ttlsecs ttlseconds leasettl leaseseconds ex",
+    ),
+    (Role::Lease, "lease leaseid"),
+    (Role::Token, "token fence fencetoken fencingtoken"),
+    (Role::Owner, "owner ownerid"),
 ];
 
 /// Names that mean the same at the top of a record and in its output.
@@ -129,7 +178,7 @@ const OF_REPLIES: [(Role, &str); 6] = [
 ];
 
 /// Names that mean something only in an event, or something else.
-const OF_EVENTS: [(Role, &str); 7] = [
+const OF_EVENTS: [(Role, &str); 6] = [
     (Role::Client, "p"),
     (
         Role::Id,
@@ -139,10 +188,6 @@ const OF_EVENTS: [(Role, &str); 7] = [
     (Role::Node, "node nodeid server host"),
     (Role::Input, "arg"),
     (Role::Output, "ret return returned"),
-    (
-        Role::Ignore,
-        "opindex meta level logger attempt attempts retries term",
-    ),
 ];
 
 /// The fields of our own events that are read as they are.
@@ -153,10 +198,6 @@ const TIMES: &str = "time t ts timestamp at when clock wall walltime wallclock m
                      datetime eventtime loggedat asctime";
 
 const CLIENTS: &str = "client process proc thread worker session clerk goroutine cid tid pid";
-
-/// Names of fields that no model needs.
-const BYSTANDERS: &str = "opid requestid reqid seq seqno seqnum node nodeid server latency duration \
-                          elapsed metadata";
 
 const CALLS: &str = "call called start started invoke invoked invocation inv begin sent send t0";
 const RETURNS: &str = "return returned ret end ended finish finished complete completed completion \
@@ -301,6 +342,15 @@ fn in_event(name: &str) -> Option<Role> {
         .or(is_time.then_some(Role::Time))
 }
 
+/// Returns true for a name of what an update returns, and the next one may expect.
+pub(super) fn is_of_version(name: &str) -> bool {
+    let name = String::from_iter(plain(name));
+    is_in(
+        "version ver newversion rev revision modrevision etag",
+        &name,
+    )
+}
+
 /// Returns true for a name such as `client-3`.
 pub(super) fn is_of_client(name: &str) -> bool {
     let letters = String::from_iter(plain(name).filter(|it| !it.is_numeric()));
@@ -313,8 +363,6 @@ fn role_of(name: &str, scope: Scope) -> Option<Role> {
         rows.find(|(_, names)| is_in(names, name)).map(|it| it.0)
     };
     let is_client = stems(name, "id").any(|stem| is_in(CLIENTS, stem));
-    let units = UNITS.iter().flat_map(|(endings, _)| stems(name, endings));
-    let is_bystander = { units }.any(|stem| is_in(BYSTANDERS, stem));
     let role = match scope {
         Scope::Top | Scope::Event => among(&OF_REQUESTS)
             .or_else(|| among(&OF_REPLIES))
@@ -330,13 +378,17 @@ fn role_of(name: &str, scope: Scope) -> Option<Role> {
             among(&[results, (Role::Version, VERSIONS), (Role::Ignore, "key op")])
         }),
     };
-    role.or((is_client || is_bystander).then_some(Role::Ignore))
+    role.or_else(|| among(&OF_LEASES))
+        .or(is_client.then_some(Role::Ignore))
 }
 
 /// Recognizes any other name that may tell the outcome. It must not be passed over.
 fn of_outcome(name: &str) -> Option<Role> {
     let has = |parts: &str| parts.split(' ').any(|part| name.contains(part));
-    if has("err fail abort cancel crash") || outcomes::is_word(name) {
+    let is_span = UNITS.iter().any(|(endings, _)| {
+        stems(name, endings).any(|stem| stem != name && stem.ends_with("timeout"))
+    });
+    if has("err fail abort cancel crash") || outcomes::is_word(name) && !is_span {
         return Some(Role::Error);
     }
     has("status outcome success").then_some(Role::Status)

@@ -3,9 +3,9 @@
 use std::borrow::Cow;
 
 use super::calls::is_zero;
+use super::columns::Cell;
 use super::mapping::Mapping;
 use super::names::{Role, Scope, is_in, plain};
-use super::roles::{Field, Record};
 use crate::value::Value;
 
 /// What a status says. Of several, the last in this order counts.
@@ -21,28 +21,35 @@ pub(crate) enum Meaning {
     Unknown,
 }
 
-/// `error` and `failed` are not here: they leave open whether the operation took effect.
-const WORDS: [(Meaning, &str); 4] = [
-    (Meaning::Ok, "ok success succeeded completed committed done"),
-    (Meaning::Fail, "fail aborted rejected"),
-    (
-        Meaning::Negative,
-        "notfound keynotfound errnotfound nokey errnokey missing absent mismatch errversion",
-    ),
-    (
-        Meaning::Unknown,
-        "unknown info indeterminate ambiguous pending maybe errmaybe",
-    ),
-];
-
 /// Any text that has one of these tells of an unknown outcome.
 const TIMEOUTS: [&str; 3] = ["timeout", "timedout", "deadlineexceeded"];
 
+/// Returns the letters of a text that may have words. Numbers, dates and UUIDs have none.
+fn letters(text: &str) -> Option<String> {
+    let is_beyond_hex = |byte: &u8| matches!(byte | 0x20, b'g'..=b'z');
+    text.bytes().filter(is_beyond_hex).nth(1)?;
+    let mut letters = text.to_ascii_lowercase();
+    letters.retain(char::is_alphanumeric);
+    Some(letters)
+}
+
+/// `error` and `failed` are not here: they leave open whether the operation took effect.
 fn usual(word: &str) -> Option<Meaning> {
-    let word = String::from_iter(plain(word));
-    let listed = WORDS.iter().find(|(_, words)| is_in(words, &word));
-    let timeout = || TIMEOUTS.iter().any(|it| word.contains(it));
-    (listed.map(|it| it.0)).or_else(|| timeout().then_some(Meaning::Unknown))
+    Some(match &*letters(word)? {
+        "ok" | "success" | "succeeded" | "completed" | "committed" | "done" => Meaning::Ok,
+        "fail" | "aborted" | "rejected" => Meaning::Fail,
+        "notfound" | "keynotfound" | "errnotfound" | "nokey" | "errnokey" | "missing" => {
+            Meaning::Negative
+        }
+        "absent" | "mismatch" | "casmismatch" | "errversion" | "preconditionfailed" => {
+            Meaning::Negative
+        }
+        "unknown" | "info" | "indeterminate" | "ambiguous" | "pending" | "maybe" | "errmaybe" => {
+            Meaning::Unknown
+        }
+        word if word.len() > 6 && TIMEOUTS.iter().any(|it| word.contains(it)) => Meaning::Unknown,
+        _ => return None,
+    })
 }
 
 /// Returns true if the text is a usual status.
@@ -62,16 +69,18 @@ pub(crate) fn hints_at_failure(text: &str) -> bool {
         "error", "fail", "exception", "traceback", "warn", "fatal", "refused", "reset", "unavailable",
         "unreachable", "notleader", "noleader", "brokenpipe", "cancel", "abort", "reject",
     ];
-    let letters = String::from_iter(plain(text));
-    let mut parts = PARTS.iter().chain(&TIMEOUTS);
-    parts.any(|part| part.len() <= letters.len() && letters.contains(part))
+    letters(text).is_some_and(|letters| {
+        let mut parts = PARTS.iter().chain(&TIMEOUTS);
+        parts.any(|part| part.len() <= letters.len() && letters.contains(part))
+    })
 }
 
 /// Returns true if a result looks more like a status or a placeholder than like a value.
 pub(super) fn is_like_status(text: &str) -> bool {
     const BYTES_MAX: usize = 64;
-    let is_placeholder = || is_in("- ? n/a na (nil) err error failed", &text.to_lowercase());
-    text.len() <= BYTES_MAX && (is_word(text) || is_placeholder())
+    let mut placeholders = ["-", "?", "n/a", "na", "(nil)", "err", "error", "failed"].iter();
+    text.len() <= BYTES_MAX
+        && (is_word(text) || placeholders.any(|it| it.eq_ignore_ascii_case(text)))
 }
 
 /// Returns the text of a value, without quotes.
@@ -116,8 +125,11 @@ fn matches(pattern: &str, word: &str) -> bool {
     }
 }
 
+/// The fields that tell the outcome.
+pub(super) type Told<'a> = [(Role, Cell<'a>)];
+
 /// What the fields of a record say of its outcome.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Said {
     pub meaning: Option<Meaning>,
     /// The text of its error.
@@ -134,9 +146,9 @@ pub(super) struct Said {
 
 /// Returns true if a word for an unknown outcome may be the system's answer, as when a job is
 /// pending. To hide an answer from the model could hide a violation.
-fn may_be_answer(role: Role, field: Field<'_>, word: &str) -> bool {
-    let [name, word] = [field.name, word].map(|text| String::from_iter(plain(text)));
-    let is_reply = role == Role::Status && field.scope == Scope::Output && name != "outcome";
+fn may_be_answer(role: Role, field: Cell<'_>, word: &str) -> bool {
+    let [name, word] = [&field.column.name, word].map(|text| String::from_iter(plain(text)));
+    let is_reply = role == Role::Status && field.column.scope == Scope::Output && name != "outcome";
     word == "pending"
         || name.ends_with("state")
         || (is_reply && is_in("unknown info ambiguous maybe", &word))
@@ -144,7 +156,7 @@ fn may_be_answer(role: Role, field: Field<'_>, word: &str) -> bool {
 
 /// Adds what the statuses say that the user's model gets to see. It knows best what they mean, but
 /// cannot let an operation take effect after its return.
-pub(super) fn add_shown(said: &mut Said, fields: &[(Role, Field<'_>)], f: &str, mapping: &Mapping) {
+pub(super) fn add_shown(said: &mut Said, fields: &Told<'_>, f: &str, mapping: &Mapping) {
     let any = mapping.statuses.iter().find(|(rule, _)| rule == "*");
     for &(role, field) in fields {
         let Some(word) = word_in(role, field) else {
@@ -170,11 +182,8 @@ pub(super) fn add_shown(said: &mut Said, fields: &[(Role, Field<'_>)], f: &str, 
 }
 
 /// Returns what the type of a completion says, if it is one of Jepsen's.
-fn declared(record: &Record<'_>) -> Option<Meaning> {
-    let (_, field) = record
-        .outcomes
-        .iter()
-        .find(|(role, _)| *role == Role::Event)?;
+fn declared(fields: &Told<'_>) -> Option<Meaning> {
+    let (_, field) = fields.iter().find(|(role, _)| *role == Role::Event)?;
     let types = [
         ("ok", Meaning::Ok),
         ("fail", Meaning::Fail),
@@ -186,46 +195,37 @@ fn declared(record: &Record<'_>) -> Option<Meaning> {
         .find_map(|(name, meaning)| word.eq_ignore_ascii_case(name).then_some(meaning))
 }
 
-/// Returns true for a completion of the type `fail` or `info`. Its other fields are no answer.
-pub(super) fn is_unanswered(completion: &Record<'_>) -> bool {
-    declared(completion) > Some(Meaning::Ok)
-}
-
-/// Reads the outcome of the operation `f`.
-pub(super) fn said(record: &Record<'_>, f: &str, mapping: &Mapping) -> Said {
-    let Some(meaning @ (Meaning::Fail | Meaning::Unknown)) = declared(record) else {
-        return weighed(record, f, mapping);
+/// Reads the outcome of the operation `f`. `may_be_etcds` says that it has the other fields of
+/// Porcupine's model of etcd, which leaves `ok` false except in a `cas`.
+pub(super) fn said(fields: &Told<'_>, f: &str, may_be_etcds: bool, mapping: &Mapping) -> Said {
+    let Some(meaning @ (Meaning::Fail | Meaning::Unknown)) = declared(fields) else {
+        let is_unknown = |field: &Cell<'_>| field.column.name.to_lowercase().ends_with("unknown");
+        let is_only_for_cas = may_be_etcds && fields.iter().any(|it| is_unknown(&it.1));
+        return weighed(fields, f, is_only_for_cas, mapping);
     };
     // The other fields only give the reason, unless the user says what they mean.
-    let words = record
-        .outcomes
-        .iter()
-        .filter_map(|(role, field)| Some((*role, word_in(*role, *field)?)));
-    let told = words
-        .clone()
-        .filter_map(|(_, word)| given(mapping, f, &word))
-        .max();
-    let error = { words }.find_map(|(role, word)| (role == Role::Error).then(|| word.into_owned()));
-    let in_result = || Some(record.first(Role::Result)?.value.as_text()?.to_owned());
+    let mut words =
+        (fields.iter()).filter_map(|(role, field)| Some((*role, word_in(*role, *field)?)));
+    let told = (words.clone()).filter_map(|(_, word)| given(mapping, f, &word));
     Said {
-        meaning: told.or(Some(meaning)),
-        error: error.or_else(|| in_result().filter(|_| f == "cas")),
+        meaning: told.max().or(Some(meaning)),
+        error: words.find_map(|(role, word)| (role == Role::Error).then(|| word.into_owned())),
         ..Said::default()
     }
 }
 
 /// Weighs all fields that tell the outcome.
-fn weighed(record: &Record<'_>, f: &str, mapping: &Mapping) -> Said {
-    let is_declared_ok = declared(record) == Some(Meaning::Ok);
+fn weighed(fields: &Told<'_>, f: &str, is_only_for_cas: bool, mapping: &Mapping) -> Said {
+    let is_declared_ok = declared(fields) == Some(Meaning::Ok);
     let mut said = Said::default();
     let (mut puzzle, mut success, mut is_mismatch) = (None, None, false);
-    let mut errors = record.outcomes.iter().filter(|it| it.0 == Role::Error);
+    let mut errors = fields.iter().filter(|it| it.0 == Role::Error);
     let has_reason = errors.any(|it| word_in(it.0, it.1).is_some());
-    for &(role, field) in &record.outcomes {
+    for &(role, field) in fields {
         let Some(word) = word_in(role, field) else {
             continue;
         };
-        let is_answer = field.scope == Scope::Output || is_declared_ok;
+        let is_answer = field.column.scope == Scope::Output || is_declared_ok;
         let is_refusal = role == Role::Ok && word == "false" && is_answer;
         let meaning = given(mapping, f, &word).or_else(|| match role {
             Role::Ok if word == "true" => Some(Meaning::Ok),
@@ -245,7 +245,7 @@ fn weighed(record: &Record<'_>, f: &str, mapping: &Mapping) -> Said {
             }
             Some(meaning) => said.meaning = said.meaning.max(Some(meaning)),
             None if is_refusal && f == "cas" => is_mismatch = true,
-            None if is_refusal && is_only_for_cas(record) => {}
+            None if is_refusal && is_only_for_cas => {}
             None if role == Role::Error || puzzle.is_none() => puzzle = Some((field, word)),
             None => {}
         }
@@ -280,31 +280,22 @@ fn weighed(record: &Record<'_>, f: &str, mapping: &Mapping) -> Said {
 }
 
 /// Returns the word that a field says, if any.
-fn word_in(role: Role, field: Field<'_>) -> Option<Cow<'_, str>> {
+fn word_in(role: Role, field: Cell<'_>) -> Option<Cow<'_, str>> {
     match (role, flag(field.value)) {
         (Role::Ok, Some(truth)) => Some(if truth { "true" } else { "false" }.into()),
         (Role::Error, Some(false)) => None,
-        (Role::Error, Some(true)) if is_word(field.name) || field.value.as_int().is_none() => {
+        (Role::Error, Some(true))
+            if is_word(&field.column.name) || field.value.as_int().is_none() =>
+        {
             // The column `Output.Unknown` is named by its last part.
-            let last = field
-                .name
+            let last = (field.column.name)
                 .rsplit(['.', '_'])
                 .next()
                 .filter(|it| is_word(it));
-            Some(last.unwrap_or(field.name).into())
+            Some(last.unwrap_or(&field.column.name).into())
         }
         // Go writes an error as an empty map.
         (Role::Error, _) if is_zero(field.value) && !matches!(field.value, Value::Map(_)) => None,
         _ => Some(word_of(field.value)),
     }
-}
-
-/// Porcupine's model of etcd has flags of their own for a missing key and an unknown outcome, and
-/// leaves `ok` false except in a `cas`.
-fn is_only_for_cas(record: &Record<'_>) -> bool {
-    let is_unknown = |field: &Field<'_>| field.name.to_lowercase().ends_with("unknown");
-    let has_arguments = record
-        .get(Role::To)
-        .is_ok_and(|to| to.is_some_and(|it| it.name.ends_with('2')));
-    has_arguments && record.has(Role::Found) && record.outcomes.iter().any(|it| is_unknown(&it.1))
 }

@@ -1,41 +1,43 @@
 //! Puts the events of all files in order, and pairs each invocation with its completion.
 
-use std::collections::{HashMap, HashSet};
-use std::sync::Arc;
+use std::ops::Range;
 
-use super::shape::Phase;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use super::columns::Kept;
+use super::names::Role;
+use super::origin::Order;
 use super::timeline::{CONCURRENT, Place};
 use super::times::{Time, UNIT};
 use crate::events::Packed;
-use crate::value::Value;
 
 /// A completion is compared with at most this many open invocations.
 const OPEN_MAX: usize = 4_096;
 
-/// An event that waits for its other half. Its values are packed, or nil if it lacks them.
+/// An event that waits for its other half, or the call of a record.
 pub(super) struct Half {
-    pub members: Box<[[Packed; 2]]>,
-    /// The path of its type.
-    pub marker: Arc<str>,
-    pub phase: Phase,
+    /// Its fields among those that are kept.
+    pub fields: Range<u32>,
+    pub is_call: bool,
     pub place: Place,
-    pub time: Option<Time>,
+    pub time: Time,
+    pub is_timed: bool,
     /// Its place among the sorted events, from 1.
     pub position: u32,
-    pub index: Option<u64>,
+    /// These three are nil if it lacks them.
+    pub index: Packed,
     pub client: Packed,
     pub id: Packed,
-    /// Its operation, key and value, which tell apart the operations that have no client or id.
-    pub content: [Packed; 3],
-    pub trimmed: Option<Box<[Value]>>,
 }
 
-/// What gave the events their order.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Order {
-    Times,
-    Indexes,
-    File,
+impl Half {
+    pub(crate) fn fields<'k>(&self, kept: &'k [Kept]) -> &'k [Kept] {
+        &kept[self.fields.start as usize..self.fields.end as usize]
+    }
+
+    pub(crate) fn index(&self) -> Option<u64> {
+        self.index.as_int()?.try_into().ok()
+    }
 }
 
 /// Why the events are no history, and where that shows.
@@ -54,10 +56,11 @@ enum Bond {
 
 /// Gives every event a time. Those of several lists must have one already.
 pub(super) fn stamp(halves: &mut [Half], is_one_list: bool) -> Result<Order, Doubt> {
-    let first = halves.first().and_then(|half| half.time);
-    let is_constant = halves.iter().all(|half| half.time == first);
+    let is_like_first =
+        |half: &Half| (half.is_timed, half.time) == (halves[0].is_timed, halves[0].time);
+    let is_constant = halves.iter().all(is_like_first);
     if !is_constant || !is_one_list {
-        let Some(untimed) = halves.iter().find(|half| half.time.is_none()) else {
+        let Some(untimed) = halves.iter().find(|half| !half.is_timed) else {
             return Ok(Order::Times);
         };
         let what = match is_one_list {
@@ -72,11 +75,11 @@ pub(super) fn stamp(halves: &mut [Half], is_one_list: bool) -> Result<Order, Dou
         };
         return Err((Some(untimed.place), what.to_owned()));
     }
-    let indexes = HashSet::<_>::from_iter(halves.iter().filter_map(|half| half.index));
+    let indexes = FxHashSet::<_>::from_iter(halves.iter().filter_map(Half::index));
     let is_numbered = indexes.len() == halves.len();
     for (position, half) in (0..).zip(halves) {
-        let number = half.index.filter(|_| is_numbered).unwrap_or(position);
-        half.time = Some(Time::from(number) * UNIT);
+        let number = half.index().filter(|_| is_numbered).unwrap_or(position);
+        half.time = Time::from(number) * UNIT;
     }
     Ok(if is_numbered {
         Order::Indexes
@@ -86,9 +89,12 @@ pub(super) fn stamp(halves: &mut [Half], is_one_list: bool) -> Result<Order, Dou
 }
 
 /// Pairs events that are in order.
-pub(super) fn pair(halves: &[Half]) -> Result<Vec<Pair<'_>>, Doubt> {
+pub(super) fn pair<'a>(halves: &'a [Half], kept: &[Kept]) -> Result<Vec<Pair<'a>>, Doubt> {
     let has_ids = have_ids_of_operations(halves);
-    let (mut pairs, mut open) = (Vec::<Pair<'_>>::new(), HashMap::<_, Vec<usize>>::new());
+    let (mut pairs, mut open) = (
+        Vec::<Pair<'_>>::new(),
+        FxHashMap::<_, Vec<usize>>::default(),
+    );
     for half in halves {
         let refuse = |what: &str| (Some(half.place), what.to_owned());
         let bond = match half.client.is_nil() {
@@ -96,9 +102,9 @@ pub(super) fn pair(halves: &[Half]) -> Result<Vec<Pair<'_>>, Doubt> {
             true => Bond::File(half.place.0),
             false => Bond::Client(half.client),
         };
-        let mut numbers = open.remove(&bond).unwrap_or_default();
+        let numbers = open.entry(bond).or_default();
         let mut invocations = numbers.iter().map(|number| pairs[*number].0);
-        if half.phase == Phase::Invocation {
+        if half.is_call {
             // Each file may number its clients from 0.
             let is_busy = matches!(bond, Bond::Client(_))
                 && invocations.any(|other| other.place.0 == half.place.0);
@@ -112,10 +118,12 @@ pub(super) fn pair(halves: &[Half]) -> Result<Vec<Pair<'_>>, Doubt> {
             numbers.push(pairs.len());
             pairs.push((half, None));
         } else {
-            let at = completed_by(half, invocations).map_err(refuse)?;
+            let at = completed_by(half, invocations, kept).map_err(refuse)?;
             pairs[numbers.swap_remove(at)].1 = Some(half);
         }
-        open.extend((!numbers.is_empty()).then_some((bond, numbers)));
+        if has_ids && numbers.is_empty() {
+            open.remove(&bond);
+        }
     }
     Ok(pairs)
 }
@@ -125,10 +133,10 @@ pub(super) fn pair(halves: &[Half]) -> Result<Vec<Pair<'_>>, Doubt> {
 /// A client knows that it called after its last return. But no order of events can say so of two
 /// clients at one time, without also ordering the one before the other. So only one keeps its order.
 pub(super) fn rank(pairs: &[Pair<'_>]) -> Vec<[u32; 2]> {
-    let (mut last_returns, mut keepers) = (HashMap::new(), HashMap::new());
+    let (mut last_returns, mut keepers) = (FxHashMap::default(), FxHashMap::default());
     for (call, end) in pairs.iter().filter(|(call, _)| !call.client.is_nil()) {
         let client = (call.client, call.place.0);
-        if last_returns.insert(client, end.and_then(|end| end.time)) == Some(call.time) {
+        if last_returns.insert(client, end.map(|end| end.time)) == Some(Some(call.time)) {
             keepers.entry(call.time).or_insert(client);
         }
     }
@@ -146,19 +154,44 @@ pub(super) fn rank(pairs: &[Pair<'_>]) -> Vec<[u32; 2]> {
 
 /// Returns true if the ids pair the events. Some logs number the events instead.
 fn have_ids_of_operations(halves: &[Half]) -> bool {
-    let invokes = |half: &&Half| half.phase == Phase::Invocation;
-    let invoked = HashSet::<_>::from_iter(halves.iter().filter(invokes).map(|half| half.id));
-    invoked.iter().any(|id| !id.is_nil()) && halves.iter().all(|half| invoked.contains(&half.id))
+    let ids = || {
+        halves
+            .iter()
+            .filter(|half| half.is_call)
+            .map(|half| half.id)
+    };
+    ids().any(|id| !id.is_nil()) && {
+        let invoked = FxHashSet::from_iter(ids());
+        halves
+            .iter()
+            .all(|half| half.is_call || invoked.contains(&half.id))
+    }
 }
 
 /// Returns the position of the one invocation that `end` can complete.
 fn completed_by<'a>(
     end: &Half,
-    open: impl Iterator<Item = &'a Half>,
+    open: impl ExactSizeIterator<Item = &'a Half>,
+    kept: &[Kept],
 ) -> Result<usize, &'static str> {
+    if open.len() == 1 {
+        return Ok(0);
+    }
+    let content = |half: &Half, roles: &[Role]| {
+        let mut fields = half.fields(kept).iter().filter(|it| !it.value.is_nil());
+        Some(
+            fields
+                .find(|it| it.role.is_some_and(|role| roles.contains(&role)))?
+                .value,
+        )
+    };
     let likeness = |call: &Half| {
-        let content =
-            [0, 1, 2].map(|at| !end.content[at].is_nil() && call.content[at] == end.content[at]);
+        let content = [
+            &[Role::Op][..],
+            &[Role::Key],
+            &[Role::Value, Role::Argument],
+        ]
+        .map(|roles| content(end, roles).is_some_and(|it| content(call, roles) == Some(it)));
         (
             call.client == end.client,
             call.place.0 == end.place.0,

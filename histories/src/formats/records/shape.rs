@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use basics::{Error, Result};
 
+use super::columns::follow;
 use super::mapping::Mapping;
 use super::names::{self, Role, is_in, plain};
 use super::outcomes::{self, word_of};
-use super::roles::follow;
 use super::times::Clock;
-use super::{Text, json, metadata};
+use super::{Text, json, malformed, metadata};
 use crate::value::Value;
 
 /// The first operation must be among this many rows.
@@ -45,10 +45,9 @@ pub(super) enum Phase {
 
 /// What a row is.
 #[derive(Clone, Copy)]
-pub(super) enum Content<'s> {
+pub(super) enum Content {
     Record,
-    /// An event, with the path of its type.
-    Event(Phase, &'s Arc<str>),
+    Event(Phase),
     Metadata,
 }
 
@@ -72,6 +71,7 @@ impl Shape {
         let (mut shape, mut best, mut preamble) = (None, 0, 0);
         // The error only ends the search. Reading the file meets any real one again.
         let _ = text.rows(mapping, &mut |row| {
+            let row = &*row;
             let event = type_of(row.record, mapping);
             let has = |role| mapping.name_in(row.record, role).is_some();
             // A header may have a time of its own, such as `started`.
@@ -97,7 +97,7 @@ impl Shape {
             }
             preamble += 1;
             match best > signs.len() || preamble == ROWS_MAX {
-                true => Err(Error::usage("enough")),
+                true => Err(malformed("enough")),
                 false => Ok(()),
             }
         });
@@ -135,8 +135,8 @@ impl Shape {
         row: &Value,
         number: usize,
         mapping: &Mapping,
-    ) -> Result<Content<'_>> {
-        let marker = follow(row, &self.marker, &mut Vec::new());
+    ) -> Result<Content> {
+        let marker = follow(row, &self.marker);
         let has = |role| mapping.name_in(row, role).is_some();
         let is_metadata = match marker {
             Some(_) if !self.has_events => {
@@ -166,7 +166,7 @@ impl Shape {
             }
             _ if is_metadata => Ok(Content::Metadata),
             _ if !self.has_events => Ok(Content::Record),
-            Some(word) => Ok(Content::Event(self.phase(word, mapping), &self.marker)),
+            Some(word) => Ok(Content::Event(self.phase(word, mapping))),
             None => Err(
                 Error::usage(format!("the event has no {}", self.marker)).with_hint(
                     "--field event=NAME for the field that tells invocations from completions",
@@ -237,7 +237,7 @@ fn is_labelled(row: &Value, mapping: &Mapping) -> bool {
 /// Returns the path of the row's type, if it is an event of an operation.
 pub(super) fn type_of<'a>(row: &'a Value, mapping: &'a Mapping) -> Option<&'a str> {
     if let Some(path) = mapping.path(Role::Event) {
-        return follow(row, path, &mut Vec::new()).map(|_| path);
+        return follow(row, path).map(|_| path);
     }
     let has = |role| mapping.name_in(row, role).is_some();
     let is_type = |(name, value): &(&str, &Value)| match (value.as_text(), phase(value, mapping)) {

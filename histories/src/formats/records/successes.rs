@@ -4,16 +4,16 @@
 use rustc_hash::FxHashMap;
 
 use super::names::{Role, Scope};
-use super::roles::{Field, Record};
+use super::record::{Field, Record};
 use super::timeline::Place;
-use crate::value::Value;
+use crate::events::{Events, Symbol};
 
 /// The roles by which a record can say that it succeeded.
 const ROLES: [Role; 3] = [Role::Ok, Role::Status, Role::Swapped];
 
 /// How the successes of each name of an operation use each of the [`ROLES`].
 #[derive(Default)]
-pub(super) struct Successes(FxHashMap<String, [Usage; ROLES.len()]>);
+pub(super) struct Successes(FxHashMap<Symbol, [Usage; ROLES.len()]>);
 
 #[derive(Default)]
 struct Usage {
@@ -24,12 +24,15 @@ struct Usage {
 }
 
 impl Successes {
-    /// Notes an operation that counts as a success. It `is_silent` if it has no status or result.
-    pub(crate) fn note(&mut self, record: &Record<'_>, f: &str, place: Place, is_silent: bool) {
-        let usages = match self.0.get_mut(f) {
-            Some(usages) => usages,
-            None => self.0.entry(f.to_owned()).or_default(),
-        };
+    /// Notes an operation that counts as a success. A silent `cas` has no status or result.
+    pub(crate) fn note(
+        &mut self,
+        record: &Record<'_>,
+        f: Symbol,
+        place: Place,
+        is_silent_cas: bool,
+    ) {
+        let usages = self.0.entry(f).or_default();
         for (role, usage) in ROLES.into_iter().zip(usages) {
             if let Some(field) = field_of(record, role) {
                 usage.demand.get_or_insert_with(|| {
@@ -38,7 +41,7 @@ impl Successes {
                 continue;
             }
             usage.lacking.get_or_insert(place);
-            if f == "cas" && is_silent && role == Role::Swapped {
+            if is_silent_cas && role == Role::Swapped {
                 let demand = || "does not say whether it swapped".to_owned();
                 usage.demand.get_or_insert_with(demand);
             }
@@ -46,12 +49,13 @@ impl Successes {
     }
 
     /// Returns the first success that is in doubt, with the message.
-    pub(crate) fn doubt(&self) -> Option<(Place, String)> {
+    pub(crate) fn doubt(&self, events: &Events) -> Option<(Place, String)> {
         let usages = self
             .0
             .iter()
             .flat_map(|(f, all)| all.iter().map(move |it| (f, it)));
-        let doubts = usages.filter_map(|(f, it)| Some((it.lacking?, f, it.demand.as_ref()?)));
+        let doubts = usages
+            .filter_map(|(f, it)| Some((it.lacking?, events.symbol_name(*f), it.demand.as_ref()?)));
         let (place, f, demand) = doubts.min()?;
         let rule = basics::shell_word(format!("{f}:=MEANING"));
         let hint = format!("--status {rule} with ok, fail, unknown, missing or mismatch");
@@ -61,18 +65,20 @@ impl Successes {
 
 fn field_of<'a>(record: &Record<'a>, role: Role) -> Option<Field<'a>> {
     let shared = record.outcomes.iter().find(|it| it.0 == role);
-    shared.map(|it| it.1).or(record.get(role).ok().flatten())
+    shared.map(|it| it.1).or(record.first(role))
 }
 
 /// Returns true if the record's output has a flag of success.
 pub(super) fn has_ok_in_output(record: &Record<'_>) -> bool {
-    field_of(record, Role::Ok).is_some_and(|it| it.scope == Scope::Output)
+    field_of(record, Role::Ok).is_some_and(|it| it.column.scope == Scope::Output)
 }
 
 /// Returns true if a record lacks the field by which its operation would say that it succeeded.
 pub(super) fn lacks_success(record: &Record<'_>, f: &str) -> bool {
     let lacks = |role| field_of(record, role).is_none();
-    let has_flag = matches!(record.value(Role::Result), Ok(Some(Value::Bool(_))));
+    let has_flag = record
+        .first(Role::Result)
+        .is_some_and(|it| it.value.as_bool().is_some());
     match f {
         "cas" => !has_flag && lacks(Role::Swapped) && !has_ok_in_output(record),
         _ => lacks(Role::Ok) && lacks(Role::Status),

@@ -5,8 +5,7 @@ use std::collections::HashMap;
 use basics::{Error, Result};
 use rustc_hash::FxHashMap;
 
-use super::Origin;
-use super::guesses::{Guess, Guesses};
+use super::origin::{Guess, Origin};
 use super::times::{Clock, Time, UNIT};
 use crate::event::EventType;
 use crate::events::{EVENTS_MAX, Events, Packed, Symbol};
@@ -56,8 +55,6 @@ pub(super) struct Timeline {
     annotations: HashMap<u32, Annotation>,
     /// The number of operations without a return.
     pub unanswered: usize,
-    /// They number the operations as `entries` does.
-    pub guesses: Guesses,
     clients: Vec<Client>,
     /// Finds a client by its id. Without one, each file is a client.
     places: FxHashMap<Result<Packed, u32>, u32>,
@@ -111,6 +108,13 @@ impl Timeline {
         })
     }
 
+    /// Forgets the operations, to read them once more.
+    pub(crate) fn clear(&mut self) {
+        self.entries.clear();
+        self.annotations.clear();
+        self.unanswered = 0;
+    }
+
     /// Sets the annotation of the entry that is pushed next.
     pub(crate) fn annotate_next(&mut self, annotation: Annotation) {
         if annotation != Annotation::default() {
@@ -133,21 +137,22 @@ impl Timeline {
         free
     }
 
-    /// Makes the history. A time counts `unit_ns` nanoseconds for each of its units.
+    /// Makes the history, and completes its `origin`, whose guesses number the entries so far. A time
+    /// counts `unit_ns` nanoseconds for each of its units.
     /// `coarse_clock` names a clock of whole seconds by which logs were merged.
     pub(crate) fn finish(
         mut self,
-        files: usize,
+        origin: &mut Origin,
         unit_ns: u64,
         clock: &Clock,
         coarse_clock: Option<String>,
-    ) -> Result<(History, Origin), (Option<Place>, String)> {
+    ) -> Result<History, (Option<Place>, String)> {
+        let files = origin.files.len();
         let turns = self.turns();
         let (processes, overlaps) = self.assign_processes(&turns);
         let is_unnamed = files == 1 && self.clients.iter().any(|it| it.id.is_nil());
         self.name_owners(is_unnamed, overlaps > 0)?;
 
-        let mut origin = Origin::default();
         let first = turns.first().map_or(0, |turn| self.moment(*turn).0);
         let (mut last, mut time_ns, mut ties, mut calls) = (first, 0_u64, 0, 0);
         let nanosecond = UNIT / Time::from(unit_ns);
@@ -198,21 +203,15 @@ impl Timeline {
         if let Some(why) = clock.rounding(first == last).filter(|_| ties > 0) {
             return Err((None, why));
         }
-        let withheld = self.guesses.withheld.drain();
-        origin.withheld_outputs = withheld
-            .map(|(at, it)| (invoked[at as usize], it))
-            .collect();
-        origin.guesses = self.guesses.finish();
-        if let Some(name) = coarse_clock.filter(|_| ties > 0 || has_touch) {
-            origin.guesses.insert(Guess::Ties(name), Vec::new());
+        let coarse_clock = coarse_clock.filter(|_| ties > 0 || has_touch);
+        origin.guesses.extend(coarse_clock.map(Guess::Seconds));
+        for guess in &mut origin.guesses {
+            if let Guess::Unread(_, numbers) = guess {
+                numbers
+                    .iter_mut()
+                    .for_each(|it| *it = invoked[*it as usize]);
+            }
         }
-        for number in origin.guesses.values_mut().flatten() {
-            *number = invoked[*number as usize];
-        }
-        origin
-            .guesses
-            .values_mut()
-            .for_each(|indexes| indexes.sort_unstable());
         origin.lacks_sessions = is_unnamed || overlaps > 0;
         let counted = [
             (
@@ -232,11 +231,10 @@ impl Timeline {
         origin
             .assumptions
             .extend(counted.map(|(count, what)| format!("{what} (cases: {count})")));
-        let history = History {
+        Ok(History {
             events: self.events,
             ..History::default()
-        };
-        Ok((history, origin))
+        })
     }
 
     /// Returns the calls and returns in order.

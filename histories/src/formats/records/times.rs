@@ -2,9 +2,9 @@
 
 use basics::{Error, Result};
 
+use super::columns::Cell;
 use super::names;
 use super::outcomes::word_of;
-use super::roles::{Field, Record};
 use crate::envelope::moment::{Form, HOUR_NS, Moment};
 use crate::envelope::{DATE, ZONE, is_zone};
 use crate::value::Value;
@@ -92,12 +92,13 @@ impl<'a> Decimal<'a> {
     /// Returns `None` if it is too large. Cutting off the last decimals never reverses an order.
     fn time(&self) -> Option<Time> {
         let kept = i64::from(self.exponent + DECIMALS) + self.whole.len() as i64;
+        let (mut time, mut left) = (0_u128, u32::try_from(kept).unwrap_or(0));
         let digits = self.whole.bytes().chain(self.fraction.bytes());
-        let digits = digits.chain(std::iter::repeat(b'0'));
-        let mut digits = digits.take(usize::try_from(kept).unwrap_or(0));
-        let time = digits.try_fold(0, |time: Time, digit| {
-            time.checked_mul(10)?.checked_add((digit - b'0').into())
-        });
+        for digit in digits.take(left as usize) {
+            time = time.checked_mul(10)?.checked_add((digit - b'0').into())?;
+            left -= 1;
+        }
+        let time = Time::try_from(time.checked_mul(10_u128.checked_pow(left)?)?).ok();
         let time = time.filter(|it| *it < Time::MAX / 2)?;
         Some(if self.is_negative { -time } else { time })
     }
@@ -151,7 +152,7 @@ pub(super) fn of_parts(value: &Value) -> Option<Time> {
 
 impl Clock {
     /// Reads the time in a field. `line` is given for a table.
-    pub(crate) fn read(&mut self, field: Field<'_>, line: Option<u32>) -> Result<Time> {
+    pub(crate) fn read(&mut self, field: Cell<'_>, line: Option<u32>) -> Result<Time> {
         let (time, kind) = match (field.value, line) {
             (Value::Int(number), None) => (Time::from(*number) * UNIT, Kind::Number),
             (value, _) => {
@@ -169,21 +170,6 @@ impl Clock {
                  numbers, or all dates with a zone (hint: for events in order, --field time=)",
                 field.value
             ))),
-        }
-    }
-
-    /// Reads a time outside a table, if it is like the earlier ones.
-    #[inline]
-    pub(crate) fn read_again(&mut self, text: &str) -> Option<Time> {
-        match self.kind? {
-            Kind::Number => match text.parse::<u64>() {
-                Ok(whole) => Some(Time::from(whole) * UNIT),
-                Err(_) => self.number(text, None),
-            },
-            kind => {
-                let (time, own) = self.date(text, false)?;
-                (own == kind).then_some(time)
-            }
         }
     }
 
@@ -219,20 +205,23 @@ impl Clock {
 
     /// Fails if the times so far leave out a zone or a date that may not be the same for all.
     /// `is_named` says that the user has chosen them.
-    pub(crate) fn require_one_setting(&mut self, row: &Record<'_>, is_named: bool) -> Result<()> {
+    pub(crate) fn require_one_setting(
+        &mut self,
+        [zone, date]: [Option<Cell<'_>>; 2],
+        is_named: bool,
+    ) -> Result<()> {
         let Some(form) = self.form().filter(|it| !it.has_zone || !it.has_date) else {
             return Ok(());
         };
-        let unread = || row.others.iter();
-        let zone = unread().find(|it| !form.has_zone && is_zone(it.name, &word_of(it.value)));
-        let date = unread().find(|it| !form.has_date && it.name.eq_ignore_ascii_case(DATE));
+        let zone = zone.filter(|it| !form.has_zone && is_zone(&it.column.name, &word_of(it.value)));
+        let date = date.filter(|_| !form.has_date);
         let setting = [zone, date].map(|field| field.map_or(&Value::Nil, |it| it.value));
         let first = self
             .setting
             .get_or_insert_with(|| setting.map(Value::clone));
         if let Some(at) = (0..2).find(|at| first[*at] != *setting[*at]) {
             let (what, here, first) = ([ZONE, DATE][at], setting[at], &first[at]);
-            let name = [zone, date][at].map_or(what, |field| field.name);
+            let name = [zone, date][at].map_or(what, |field| &field.column.name);
             return Err(Error::usage(format!(
                 "the {what} is {here} here and {first} at first, so the times cannot be compared"
             ))
@@ -256,7 +245,8 @@ impl Clock {
     fn number(&mut self, text: &str, line: Option<u32>) -> Option<Time> {
         let number = Decimal::parse(text)?;
         let time = number.time()?;
-        self.has_fractions |= time % UNIT != 0;
+        let is_whole = number.mark.is_none() && number.exponent == 0;
+        self.has_fractions = self.has_fractions || !is_whole && time % UNIT != 0;
         let Some(line) = line else {
             return (number.mark != Some(',')).then_some(time);
         };
@@ -315,7 +305,7 @@ impl Clock {
     }
 }
 
-fn unreadable(field: Field<'_>, text: &str) -> Error {
+fn unreadable(field: Cell<'_>, text: &str) -> Error {
     let has_digits = text.starts_with(|it: char| it.is_ascii_digit());
     let is_grouped = text
         .chars()

@@ -1,7 +1,8 @@
-//! Finds results that nothing wrote, and for which the file is more likely to blame than the system.
+//! Finds values that nothing wrote, and for which the file is more likely to blame than the system.
 
 use std::cell::LazyCell;
-use std::collections::{HashMap, HashSet};
+
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::names::plain;
 use super::outcomes::{is_like_status, word_of};
@@ -13,17 +14,14 @@ const IF_A_VALUE: &str = "--field result=NAME if it is a value as it stands";
 
 /// Returns the first such result, with the message. In a table, the format of a column may have
 /// changed how a value is spelled.
-pub(super) fn doubt(timeline: &Timeline, is_table: bool) -> Option<(Place, String)> {
+pub(super) fn result(timeline: &Timeline, is_table: bool) -> Option<(Place, String)> {
     let (events, entries) = (&timeline.events, &timeline.entries);
-    let stored = |entry: &Entry| {
-        let new_value = events.list(entry.input).and_then(|pair| pair.get(1));
-        new_value.unwrap_or(entry.input)
-    };
-    let written = LazyCell::new(|| HashSet::<Packed>::from_iter(entries.iter().map(stored)));
+    let stored = |entry: &Entry| stored(timeline, entry);
+    let written = LazyCell::new(|| FxHashSet::<Packed>::from_iter(entries.iter().map(stored)));
     let letters = |value| String::from_iter(plain(&word_of(&events.value_of(value))));
     let by_letters = LazyCell::new(|| {
         let values = entries.iter().map(stored).filter(|it| !it.is_nil());
-        HashMap::<_, _>::from_iter(values.map(|value| (letters(value), value)))
+        FxHashMap::<_, _>::from_iter(values.map(|value| (letters(value), value)))
     });
     // The result of appends is no single value that was written.
     let may_be_respelled = is_table && events.symbol("append").is_none();
@@ -55,4 +53,33 @@ pub(super) fn doubt(timeline: &Timeline, is_table: bool) -> Option<(Place, Strin
         let what = format!("the {f} returned {result}, which nothing wrote and which {cause}");
         Some(((entry.file, entry.line), what))
     })
+}
+
+/// Returns the first of these conditional writes that succeeded although nothing wrote what it expects.
+pub(super) fn condition(timeline: &Timeline, numbers: &[usize]) -> Option<(Place, String)> {
+    let (events, entries) = (&timeline.events, &timeline.entries);
+    let written =
+        LazyCell::new(|| FxHashSet::from_iter(entries.iter().map(|it| stored(timeline, it))));
+    numbers.iter().find_map(|number| {
+        let entry = &entries[*number];
+        let expected = events.list(entry.input)?.get(0)?;
+        (entry.output != Packed::FALSE && !expected.is_nil() && !written.contains(&expected)).then(
+            || {
+                let what = format!(
+                    "the write expects {}, which nothing wrote and which may be a version (hint: \
+                 --field expected-version=NAME if it is, or else --field from=NAME)",
+                    events.value_of(expected)
+                );
+                ((entry.file, entry.line), what)
+            },
+        )
+    })
+}
+
+fn stored(timeline: &Timeline, entry: &Entry) -> Packed {
+    let new_value = timeline
+        .events
+        .list(entry.input)
+        .and_then(|pair| pair.get(1));
+    new_value.unwrap_or(entry.input)
 }

@@ -6,10 +6,10 @@ use std::rc::Rc;
 use rustc_hash::FxHashMap;
 
 use crate::envelope::{DATE, Datum, Entry, Members, WRITER, ZONE};
+use crate::formats::records::columns::follow;
 use crate::formats::records::mapping::Mapping;
 use crate::formats::records::names::{self, Role};
 use crate::formats::records::outcomes;
-use crate::formats::records::roles::follow;
 use crate::formats::records::shape::{self, Phase};
 use crate::json;
 
@@ -130,7 +130,7 @@ impl<'m> Layouts<'m> {
             .filter(|(_, path)| path.contains('.'));
         let has_nested = |(_, path): &(Role, String)| {
             let row = Datum::map_to_value(&members(entry).cloned().collect());
-            follow(&row, path, &mut Vec::new()).is_some()
+            follow(&row, path).is_some()
         };
         members(entry).next().is_some()
             && (self.of(entry).is_operation || { nested }.any(has_nested))
@@ -277,7 +277,7 @@ impl<'m> Layouts<'m> {
         let mut mark = b'{';
         let mut put = |name: &str, value: &Datum| {
             out.push(std::mem::replace(&mut mark, b','));
-            json::write_text(name, out);
+            json::write(name, out);
             out.push(b':');
             value.write(out);
         };

@@ -80,10 +80,12 @@ impl Chronology {
                 let what = format!("the time {word} is before that of the operation above");
                 counter.step_back = Some((line, what));
             }
-            let client = client.unwrap_or_default().to_owned();
             if stamp.name == COLLECTED {
                 counter.advances = 1;
-            } else if let Some(before) = counter.by_client.insert(client, now.clone()) {
+            } else if let Some(before) = counter
+                .by_client
+                .insert(client.unwrap_or_default().to_owned(), now.clone())
+            {
                 counter.advances += u64::from(now > before);
                 counter.retreats += u64::from(now < before);
             }

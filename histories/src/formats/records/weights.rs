@@ -1,0 +1,66 @@
+//! Tells by its words how much a field without a role may matter.
+
+use super::names::is_in;
+
+/// How much a field may matter.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Weight {
+    /// It says how, when or where an operation ran, as `latency_ms` and `traceId` do.
+    Diagnostic,
+    /// It is no condition, but may be the key, result or error that a log seems to lack.
+    Remark,
+    Unknown,
+    /// It sounds like a condition, a lifetime, a token or a range.
+    Bearing,
+}
+
+/// The first list with a word of the name decides.
+const WORDS: [(Weight, &str); 3] = [
+    (
+        Weight::Bearing,
+        "if unless only cond condition conditional precondition guard match expect expected prev \
+         previous old base etag version ver rev revision generation modify cas nx xx exist exists \
+         absent create overwrite replace ttl px ex expire expires expiry expiration lease lifetime \
+         lifespan keep retention until ephemeral token fence fencing epoch prefix range limit del \
+         delete remove mode flags",
+    ),
+    (
+        Weight::Diagnostic,
+        "latency duration dur elapsed took rtt time timestamp ts wall mono clock date timezone tz \
+         timeout trace traceid traceparent span spanid correlation seq seqno seqnum sequence opid \
+         requestid reqid attempt attempts retry retries retried tries redirect redirects redirected \
+         hops node nodeid server served host hostname addr address endpoint port peer replica leader \
+         via region zone term bytes size seed test scenario thread pid tid goroutine note remark \
+         comment metadata level logger caller line func function module header nemesis poll",
+    ),
+    (
+        Weight::Remark,
+        "id uuid uid index idx run phase round step iteration msg message detail details reason why \
+         cause description debug http meta context ctx label labels name tag file source src target \
+         url path worker client process",
+    ),
+];
+
+impl Weight {
+    /// Weighs a name such as `if_match`, `raftTerm` or `X-Trace-ID`.
+    pub(crate) fn of(name: &str) -> Weight {
+        let (mut spaced, mut is_after_lower) = (String::new(), false);
+        for letter in name.chars() {
+            let is_break = !letter.is_alphabetic() || letter.is_uppercase() && is_after_lower;
+            spaced.extend(is_break.then_some(' '));
+            spaced.extend(letter.to_lowercase().filter(|it| it.is_alphabetic()));
+            is_after_lower = letter.is_lowercase();
+        }
+        let words = Vec::from_iter(spaced.split_whitespace());
+        let is_id = matches!(
+            words[..],
+            ["op" | "operation" | "request" | "req", "id" | "index"]
+        );
+        let listed = (WORDS.iter()).find(|(_, list)| words.iter().any(|word| is_in(list, word)));
+        match listed {
+            _ if is_id => Weight::Diagnostic,
+            Some((weight, _)) => *weight,
+            None => Weight::Unknown,
+        }
+    }
+}
