@@ -50,8 +50,8 @@ pub enum KvOp {
     Put(Arc<str>),
     /// Appended this string.
     Append(Arc<str>),
-    /// Found the first value and wrote the second.
-    Cas(Option<Arc<str>>, Arc<str>),
+    /// Found the first value and wrote the second, or deleted the key.
+    Cas(Option<Arc<str>>, Option<Arc<str>>),
     /// Found a value other than this one, and changed nothing.
     Mismatch(Option<Arc<str>>),
     /// Deleted the key, whether or not it existed.
@@ -116,7 +116,7 @@ impl Model for Kv {
             "put" | "write" => KvOp::Put(text(operation.update()?)?),
             "append" => KvOp::Append(text(operation.update()?)?),
             "cas" => match (operation.cas()?, operation.swapped()?) {
-                ((old, new), true) => KvOp::Cas(found(old)?, text(new)?),
+                ((old, new), true) => KvOp::Cas(found(old)?, found(new)?),
                 ((old, _), false) => KvOp::Mismatch(found(old)?),
             },
             "delete" => match operation.result() {
@@ -150,7 +150,7 @@ impl Model for Kv {
                 None => Arc::clone(text),
                 Some(before) => [&**before, text].concat().into(),
             })),
-            KvOp::Cas(old, new) => (state == old).then(|| Some(Arc::clone(new))),
+            KvOp::Cas(old, new) => (state == old).then(|| new.clone()),
             KvOp::Mismatch(old) => (state != old).then(|| state.clone()),
             KvOp::Delete => Some(None),
             KvOp::DeleteFound => state.is_some().then_some(None),
@@ -161,7 +161,7 @@ impl Model for Kv {
     fn is_observer(&self, op: &KvOp) -> bool {
         match op {
             KvOp::Get(_) | KvOp::Mismatch(_) | KvOp::DeleteMissing => true,
-            KvOp::Cas(old, new) => old.as_ref() == Some(new),
+            KvOp::Cas(old, new) => old == new,
             KvOp::Put(_) | KvOp::Append(_) | KvOp::Delete | KvOp::DeleteFound => false,
         }
     }
@@ -244,7 +244,7 @@ impl Model for Kv {
     }
 
     fn register_view(&self, initial: &Held, history: &[Interval<KvOp>]) -> Option<RegisterView> {
-        let is_delete = |op: &KvOp| matches!(op, KvOp::Delete | KvOp::DeleteFound);
+        let is_delete = |op: &KvOp| writes(op) == Some(None);
         let deletes = history.iter().filter(|interval| is_delete(&interval.op));
         // If the key exists initially and there is only one delete, that delete finds it.
         let finds = initial.is_some() && deletes.take(2).count() == 1;
@@ -264,7 +264,7 @@ impl Model for Kv {
                 Some(match &interval.op {
                     KvOp::Get(held) => Access::Read(held.as_deref()),
                     KvOp::Put(text) => Access::Write(Some(text)),
-                    KvOp::Cas(old, new) => Access::Cas(old.as_deref(), Some(new)),
+                    KvOp::Cas(old, new) => Access::Cas(old.as_deref(), new.as_deref()),
                     KvOp::Mismatch(old) => Access::Not(old.as_deref()),
                     KvOp::Delete | KvOp::DeleteFound => Access::Write(None),
                     KvOp::DeleteMissing => Access::Read(None),
@@ -290,7 +290,7 @@ impl Model for Kv {
             KvOp::Get(held) => format!("get of {}", show(held)),
             KvOp::Put(text) => format!("put of {}", quote(text)),
             KvOp::Append(text) => format!("append of {}", quote(text)),
-            KvOp::Cas(old, new) => format!("cas from {} to {}", show(old), quote(new)),
+            KvOp::Cas(old, new) => format!("cas from {} to {}", show(old), show(new)),
             KvOp::Mismatch(old) => format!("cas that found something else than {}", show(old)),
             KvOp::Delete => "delete".to_owned(),
             KvOp::DeleteFound => "delete that found the key".to_owned(),
@@ -328,12 +328,12 @@ impl Model for Kv {
 /// substring if `op` is an append). Without appends it stays the whole value.
 fn may_observe(held: &Held, op: &KvOp, appended: &[&str]) -> bool {
     match (op, held) {
-        (KvOp::Put(text) | KvOp::Cas(_, text), Some(found)) if !appended.is_empty() => {
+        (KvOp::Put(text) | KvOp::Cas(_, Some(text)), Some(found)) if !appended.is_empty() => {
             found.starts_with(&**text)
         }
-        (KvOp::Put(text) | KvOp::Cas(_, text), Some(found)) => found == text,
+        (KvOp::Put(text) | KvOp::Cas(_, Some(text)), Some(found)) => found == text,
         (KvOp::Append(text), Some(found)) => found.contains(&**text),
-        (KvOp::Put(_) | KvOp::Cas(..) | KvOp::Append(_), None) => false,
+        (KvOp::Put(_) | KvOp::Cas(_, Some(_)) | KvOp::Append(_), None) => false,
         (_, None) => true,
         // After a delete a string can only begin with an append.
         (_, Some(found)) => appended.iter().any(|text| found.starts_with(text)),
@@ -379,7 +379,7 @@ pub(crate) fn step_of(op: &KvOp) -> Step<'_, u8> {
         KvOp::Get(held) => Step::Find(bytes(held)),
         KvOp::Put(text) => Step::Leave(Some(text.as_bytes())),
         KvOp::Append(text) => Step::Append(text.as_bytes()),
-        KvOp::Cas(old, new) => Step::Swap(bytes(old), Some(new.as_bytes())),
+        KvOp::Cas(old, new) => Step::Swap(bytes(old), bytes(new)),
         KvOp::Mismatch(old) => Step::Miss(bytes(old)),
         KvOp::Delete | KvOp::DeleteFound => Step::Leave(None),
         KvOp::DeleteMissing => Step::Find(None),
@@ -402,8 +402,8 @@ fn needs(op: &KvOp) -> Option<&Held> {
 /// Returns the value that the operation writes, whatever it found.
 fn writes(op: &KvOp) -> Option<Held> {
     match op {
-        KvOp::Put(text) | KvOp::Cas(_, text) => Some(Some(Arc::clone(text))),
-        KvOp::Delete | KvOp::DeleteFound => Some(None),
+        KvOp::Put(text) | KvOp::Cas(_, Some(text)) => Some(Some(Arc::clone(text))),
+        KvOp::Delete | KvOp::DeleteFound | KvOp::Cas(_, None) => Some(None),
         _ => None,
     }
 }

@@ -184,7 +184,7 @@ fn random_kv_histories(count: u64) {
                 0..5 => KvOp::Get(held),
                 5..7 => KvOp::Put(chance.pick(&texts[..4]).map(|&text| text.into()).unwrap()),
                 7..11 => KvOp::Append(chance.pick(&texts[..3]).map(|&text| text.into()).unwrap()),
-                11..13 => KvOp::Cas(held, text),
+                11..13 => KvOp::Cas(held, (!chance.chance(1, 4)).then_some(text)),
                 13 if chance.chance(1, 4) => KvOp::Mismatch(held),
                 14 if chance.chance(1, 4) => KvOp::DeleteFound,
                 15 if chance.chance(1, 4) => KvOp::DeleteMissing,
@@ -241,7 +241,10 @@ fn deletes(chance: &mut Stream) -> Vec<Interval<KvOp>> {
             0..3 => KvOp::Get((!chance.chance(1, 3)).then_some(text)),
             3..5 => KvOp::Put(text),
             5 => KvOp::DeleteMissing,
-            6 => KvOp::Cas((!chance.chance(1, 3)).then(|| text.clone()), text),
+            6 => KvOp::Cas(
+                (!chance.chance(1, 3)).then(|| text.clone()),
+                (!chance.chance(1, 4)).then_some(text),
+            ),
             7 => KvOp::Delete,
             _ => KvOp::DeleteFound,
         }

@@ -138,7 +138,7 @@ fn states_after_suffices_for_appends() {
     let operation = |chance: &mut Stream| match chance.below(14) {
         0..4 => KvOp::Append(text(chance)),
         4 => KvOp::Put(text(chance)),
-        5 => KvOp::Cas(held(chance), text(chance)),
+        5 => KvOp::Cas(held(chance), held(chance)),
         6 => KvOp::Mismatch(held(chance)),
         7 => KvOp::Delete,
         8 => KvOp::DeleteFound,

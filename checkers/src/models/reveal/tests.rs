@@ -109,7 +109,7 @@ fn ops(row: &str) -> Vec<KvOp> {
                 "m" => KvOp::Mismatch(text(rest)),
                 "c" => {
                     let (old, new) = rest.split_once(':').unwrap();
-                    KvOp::Cas(text(old), new.into())
+                    KvOp::Cas(text(old), Some(new.into()))
                 }
                 "d" => KvOp::Delete,
                 "D" => KvOp::DeleteFound,
@@ -184,13 +184,18 @@ fn random_history(chance: &mut Stream, plain: bool) -> Vec<Interval<KvOp>> {
             }
             12 => {
                 current.clear();
-                [KvOp::Delete, KvOp::DeleteFound, KvOp::DeleteMissing][chance.below(3) as usize]
-                    .clone()
+                let deletes = [
+                    KvOp::Delete,
+                    KvOp::DeleteFound,
+                    KvOp::DeleteMissing,
+                    KvOp::Cas(Some(now), None),
+                ];
+                chance.pick(&deletes).unwrap().clone()
             }
             13 => KvOp::Mismatch(Some(symbol(chance).into())),
             14..=15 => {
                 current = symbol(chance);
-                KvOp::Cas(Some(now), current.as_str().into())
+                KvOp::Cas(Some(now), Some(current.as_str().into()))
             }
             16 => KvOp::Mismatch(Some(now)),
             _ => KvOp::Get(Some(now)),
