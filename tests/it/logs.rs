@@ -76,7 +76,7 @@ fn a_field_that_may_decide_is_read_or_refused() {
         (&cas("swapped=false"), "--model-program false", 2, "would not reach the model"),
         (&keyed("k"), REGISTER, 1, "key=k"),
         (&keyed("cell"), REGISTER, 2, "--field key=NAME"),
-        (&keyed("cell"), "--model register --field key=", 0, "ignored fields: cell"),
+        (&keyed("cell"), "--model register --field key=", 2, "ROLE=cell"),
         (&read("value=null output=1"), REGISTER, 0, "calls read"),
         (&read("result=1"), "--model register --format jsonl", 0, "result=result"),
         (&read("value=null seen=1"), REGISTER, 2, "--field result=NAME"),

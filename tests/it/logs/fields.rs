@@ -82,7 +82,7 @@ fn an_option_applies_or_is_an_error() {
         (&log, "--model register --no-return=-1", 2, "--no-return does nothing"),
         (&log, "--model register --time-unit ms", 2, "--time-unit does nothing"),
         (&record, "--model register --field time=client", 2, "only events"),
-        (&log, "--check counter --nil-reads any", 2, "--nil-reads"),
+        (&log, "--check set --nil-reads any", 2, "--nil-reads"),
         (&log, "--raft-trace --initial 0", 2, "--initial"),
         (&log, "--model register --op write=read", 1, "INVALID"),
         (&refused, "--model cas-register --failed-cas observed", 1, "INVALID"),

@@ -203,7 +203,7 @@ fn is_jepsens(history: &History, format: Format) -> bool {
     );
     match format {
         Format::Jsonl | Format::ElleJson => has_nemesis && is_numbered,
-        _ => has_nemesis || is_numbered,
+        _ => has_nemesis || is_numbered || history.events.symbol("poll").is_some(),
     }
 }
 

@@ -31,7 +31,7 @@ const WORDS: [(Weight, &str); 3] = [
          requestid reqid attempt attempts retry retries retried tries redirect redirects redirected \
          hops node nodeid server served host hostname addr address endpoint port peer replica leader \
          via region zone term bytes size seed test scenario thread pid tid goroutine note remark \
-         comment metadata level logger caller line func function module header nemesis poll",
+         comment metadata level logger caller line func function module header nemesis",
     ),
     (
         Weight::Remark,
