@@ -203,6 +203,7 @@ fn format_of(bytes: &[u8]) -> Result<Format, ReadError> {
             Ok(Format::ElleJson)
         }
         Some(b'[') if begins(element, b"{]#^;") => Ok(Format::Edn),
+        Some(_) if polysi::begins(start) => Err(ReadErrorKind::Unrecognised.nowhere()),
         Some(_) if jepsen_log::is_log(start, DETECTION_LINES_MAX) => Ok(Format::JepsenLog),
         Some(_) if jepsen_log::is_of_test(start) => Ok(Format::JepsenLog),
         Some(_) => Err(ReadErrorKind::Unrecognised.nowhere()),

@@ -279,6 +279,7 @@ fn members(
         if !scanner.take(b':') {
             return Err(scanner.error("`:`"));
         }
+        skip_space(scanner);
         member(name, scanner)?;
         skip_space(scanner);
         if scanner.take(b'}') {

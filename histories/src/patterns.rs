@@ -99,7 +99,7 @@ impl Node {
 
 /// As `starts_with`, whose call of `memcmp` costs more than a few bytes are worth.
 #[inline]
-fn begins_with(text: &[u8], prefix: &[u8]) -> bool {
+pub(crate) fn begins_with(text: &[u8], prefix: &[u8]) -> bool {
     let Some(text) = text.get(..prefix.len()) else {
         return false;
     };

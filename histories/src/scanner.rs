@@ -166,6 +166,22 @@ impl<'a> Scanner<'a> {
         self.text.get(from..self.at).unwrap_or_default()
     }
 
+    /// Consumes a short whole number if one is next, and a comma or a brace follows it.
+    #[inline]
+    pub(crate) fn take_natural(&mut self) -> Option<i64> {
+        let rest = &self.text.as_bytes()[self.at..];
+        let digits = rest
+            .iter()
+            .take(18)
+            .take_while(|byte| byte.is_ascii_digit());
+        let add = |(sum, count), digit: &u8| (10 * sum + i64::from(digit - b'0'), count + 1);
+        let (number, count) = digits.fold((0, 0), add);
+        let is_plain = count == 1 || count > 1 && rest[0] != b'0';
+        (is_plain && matches!(rest.get(count), Some(b',' | b'}'))).then_some(())?;
+        self.at += count;
+        Some(number)
+    }
+
     pub(crate) fn take_char(&mut self) -> Option<char> {
         let next = self.text.get(self.at..)?.chars().next()?;
         self.at += next.len_utf8();

@@ -379,11 +379,7 @@ fn check_faults(events: &Events) -> Result<(), ReadError> {
 }
 
 /// Overwrites `buffer` with the next `count` bytes, or with all that are left.
-fn read_some<'b>(
-    source: impl Read,
-    count: usize,
-    buffer: &'b mut Vec<u8>,
-) -> Result<&'b [u8], ReadError> {
+fn read_some(source: impl Read, count: usize, buffer: &mut Vec<u8>) -> Result<&[u8], ReadError> {
     buffer.clear();
     (source.take(count as u64).read_to_end(buffer)).map_err(unreadable)?;
     Ok(buffer)

@@ -5,6 +5,7 @@ use std::hash::BuildHasher;
 use rustc_hash::FxBuildHasher;
 
 use super::{DEPTH_MAX, end, map_of, members, skip_space, string, value};
+use crate::patterns::begins_with;
 use crate::scanner::{Scanner, SyntaxError};
 use crate::value::Value;
 
@@ -48,7 +49,11 @@ impl RowParser {
                     let (old_name, old_value) = &mut entries[count];
                     count += 1;
                     self.set_text(&name, old_name);
-                    self.next_into(scanner, old_value, depth + 1)
+                    match scanner.take_natural() {
+                        Some(number) => *old_value = Value::Int(number),
+                        None => self.next_into(scanner, old_value, depth + 1)?,
+                    }
+                    Ok(())
                 })?;
                 entries.truncate(count);
                 *target = map_of(std::mem::take(entries));
@@ -58,11 +63,19 @@ impl RowParser {
         Ok(())
     }
 
+    #[inline(always)]
     fn set_text(&mut self, text: &str, target: &mut Value) {
-        if target.as_text() != Some(text) {
-            self.recent.resize(RECENT_TEXTS, Value::Nil);
+        let is_in = |it: &Value| {
+            it.as_text().is_some_and(|it| {
+                it.len() == text.len() && begins_with(it.as_bytes(), text.as_bytes())
+            })
+        };
+        if !is_in(target) {
+            if self.recent.is_empty() {
+                self.recent = vec![Value::Nil; RECENT_TEXTS];
+            }
             let recent = &mut self.recent[FxBuildHasher.hash_one(text) as usize % RECENT_TEXTS];
-            if recent.as_text() != Some(text) {
+            if !is_in(recent) {
                 *recent = text.into();
             }
             *target = recent.clone();

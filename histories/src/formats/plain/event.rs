@@ -55,10 +55,10 @@ impl<'a, const IS_EDN: bool> Reader<'a, IS_EDN> {
                 it.line.natural().map(Some)
             })?;
             it.field(2, "process", &mut event.process, |it| it.line.natural())?;
-            it.field(3, "type", &mut event.kind, Self::kind)?;
-            it.field(4, "f", &mut event.f, Self::name)?;
-            it.field(5, "key", &mut event.key, Self::whole_value)?;
-            it.field(6, "value", &mut event.value, Self::whole_value)?;
+            it.field(3, "type", &mut event.kind, |it| it.kind())?;
+            it.field(4, "f", &mut event.f, |it| it.name())?;
+            it.field(5, "key", &mut event.key, |it| it.whole_value())?;
+            it.field(6, "value", &mut event.value, |it| it.whole_value())?;
             if it.is_closed || it.seen != seen {
                 continue;
             }

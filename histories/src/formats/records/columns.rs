@@ -254,7 +254,8 @@ impl<'m> Columns<'m> {
         for (name, value) in members {
             let Value::Text(name) = name else { continue };
             let mut column = self.all[before.0].neighbours[before.1];
-            if column == 0 || self.all[column].name != *name {
+            let known = &self.all[column].name;
+            if column == 0 || !Arc::ptr_eq(known, name) && known != name {
                 let namesakes = members.iter().filter(|it| it.0.as_text() == Some(name));
                 // Two events have run into each other.
                 if reach == Reach::All(Scope::Event) && namesakes.count() > 1 {

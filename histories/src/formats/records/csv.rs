@@ -6,6 +6,7 @@ use csv::{ReaderBuilder, StringRecord};
 use super::mapping::Mapping;
 use super::names::{self, Role, is_in};
 use super::{AddRow, Lines, Row, Surroundings, malformed, malformed_at, times};
+use crate::envelope::FIELDS_MAX;
 use crate::formats::error::{ReadError, ReadErrorKind};
 use crate::json;
 use crate::scanner::Scanner;
@@ -69,8 +70,9 @@ fn find_header(text: &str, mapping: &Mapping) -> Option<Header> {
         });
     }
     headers(text).find(|header| {
-        let has = |role| header.names.iter().any(|name| mapping.gives(name, role));
-        has(Role::Call) && has(Role::Return) || is_of_events(&header.names, mapping)
+        let names = &header.names[..header.names.len().min(FIELDS_MAX)];
+        let has = |role| names.iter().any(|name| mapping.gives(name, role));
+        has(Role::Call) && has(Role::Return) || is_of_events(names, mapping)
     })
 }
 

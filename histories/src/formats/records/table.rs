@@ -164,7 +164,7 @@ impl<'m> Table<'m> {
             Content::Event(Phase::Invocation) => (Side::Invocation, Role::Call),
             Content::Event(_) => (Side::Completion, Role::Return),
         };
-        let (start, line) = (self.columns.kept.len(), Some(place.1).filter(|_| is_table));
+        let (start, line) = (self.columns.kept.len(), is_table.then_some(place.1));
         let heading = self.columns.assign(row.record, side)?;
         if let (Content::Event(Phase::Outcome), Some((column, word))) =
             (content, heading.slots[Role::Event as usize])
