@@ -462,6 +462,9 @@ impl<'m> Columns<'m> {
                 )
             }
         };
+        let is_asked = side == Side::Invocation || scope == Scope::Input;
+        let is_lifetime = is_asked && Weight::is_lifetime_in_request(&name);
+        let weight = if is_lifetime { Weight::Bearing } else { weight };
         let is_here = |own: &str| !own.is_empty() && plain(own).eq(plain(&path));
         let here = Vec::from_iter(self.paths.iter().filter(|(_, own)| is_here(own)));
         let mut steps = (self.paths.iter())

@@ -4,8 +4,6 @@
 //! A field in the request of an update may be a condition, a lifetime or a token, and so the file is
 //! refused. Any other can at most say that its operation does not count, which is a [`Guess`].
 
-use std::collections::hash_map::Entry as Slot;
-
 use basics::shell_word;
 use rustc_hash::FxHashMap;
 
@@ -25,7 +23,6 @@ use crate::events::{Events, Packed, Symbol};
 #[derive(Clone, Copy, Default)]
 pub(super) struct Facts {
     pub number: u64,
-    pub client: Option<Packed>,
     /// Whether it changes nothing.
     pub is_query: bool,
     /// Whether it counts as a success without saying so, and whether it then has a result.
@@ -57,8 +54,7 @@ struct Usage {
     is_telling: bool,
     /// Whether a completion has another value at its path.
     changes: bool,
-    /// How it goes with the key, and with the client.
-    bonds: [Bond; 2],
+    bond: Bond,
     /// The first update whose effect it may change, with the role that found no use.
     update: Option<(Place, Symbol, Option<Role>)>,
     /// The operations that it may disqualify.
@@ -75,7 +71,7 @@ struct Usage {
     advances: bool,
 }
 
-/// A field that queries and updates of one key or client share, such as a shard, is no condition.
+/// A field that queries and updates of one key share, such as a shard, is no condition.
 #[derive(Clone, Default)]
 struct Bond {
     values: FxHashMap<Packed, (Packed, bool)>,
@@ -139,14 +135,14 @@ impl Ledger {
         }
     }
 
-    /// Returns true if a column never varies, or only with the key or the client.
+    /// Returns true if a column never varies, or only with the key.
     fn is_irrelevant(&self, column: &Column) -> bool {
         let usage = &self.usages[column.number];
         let ([updates, queries], is_bearing) = (
             usage.counts,
             usage.is_telling || column.weight == Weight::Bearing,
         );
-        let is_bound = usage.bonds.iter().any(|it| it.is_shared && !it.is_broken);
+        let is_bound = usage.bond.is_shared && !usage.bond.is_broken;
         match updates == self.totals[0] {
             true if queries > 0 => !usage.varies || is_bound,
             true => !usage.varies && !is_bearing && updates > 1,
@@ -277,21 +273,11 @@ impl Usage {
         self.counts[usize::from(facts.is_query)] += usize::from(is_ok);
         self.bare_cases += usize::from(facts.is_bare_cas);
         let is_open = column.weight >= Weight::Unknown || role.is_some();
-        let groups = [Some(entry.key).filter(|key| !key.is_nil()), facts.client];
-        for (bond, group) in self
-            .bonds
-            .iter_mut()
-            .zip(groups)
-            .filter(|it| is_open && !it.0.is_broken)
-        {
-            match group.map(|group| bond.values.entry(group)) {
-                Some(Slot::Occupied(known)) => {
-                    bond.is_broken = known.get().0 != value;
-                    bond.is_shared |= known.get().1 != facts.is_query;
-                }
-                Some(Slot::Vacant(slot)) => drop(slot.insert((value, facts.is_query))),
-                None => {}
-            }
+        let bond = &mut self.bond;
+        if is_open && !bond.is_broken && !entry.key.is_nil() {
+            let known = *(bond.values.entry(entry.key)).or_insert((value, facts.is_query));
+            bond.is_broken = known.0 != value;
+            bond.is_shared |= known.1 != facts.is_query;
         }
         let is_lock = || matches!(events.symbol_name(entry.f), "acquire" | "release");
         let may_decide = is_open

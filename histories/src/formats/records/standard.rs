@@ -211,6 +211,7 @@ fn is_jepsens(history: &History, format: Format) -> bool {
 fn bears(extra: &Extra, is_jepsens: bool) -> bool {
     let role = names::known(&extra.name, Scope::Event).role;
     role.is_some_and(|role| role.is_qualifier() && role != Role::From)
+        || !is_jepsens && Weight::is_lifetime_in_request(&extra.name)
         || Weight::of(&extra.name)
             > if is_jepsens || role.is_some() {
                 Weight::Unknown

@@ -14,7 +14,8 @@ pub(crate) enum Weight {
     Bearing,
 }
 
-/// The first list with a word of the name decides.
+/// The first list with a word of the name decides. The words after the bar are also found in names
+/// such as `time_to_live` and `read_index`, so they count only if all others are listed too.
 const WORDS: [(Weight, &str); 3] = [
     (
         Weight::Bearing,
@@ -22,26 +23,36 @@ const WORDS: [(Weight, &str); 3] = [
          previous old base etag version ver rev revision generation modify cas nx xx exist exists \
          absent create overwrite replace ttl px ex expire expires expiry expiration lease lifetime \
          lifespan keep retention until ephemeral token fence fencing epoch prefix range limit del \
-         delete remove mode flags",
+         delete remove mode flags live|",
     ),
     (
         Weight::Diagnostic,
-        "latency duration dur elapsed took rtt time timestamp ts wall mono clock date timezone tz \
-         timeout trace traceid traceparent span spanid correlation seq seqno seqnum sequence opid \
-         requestid reqid attempt attempts retry retries retried tries redirect redirects redirected \
-         hops node nodeid server served host hostname addr address endpoint port peer replica leader \
-         via region zone term bytes size seed test scenario thread pid tid goroutine note remark \
-         comment metadata level logger caller line func function module header nemesis",
+        "latency elapsed took rtt trace traceid traceparent span spanid correlation opid requestid \
+         reqid attempt attempts retry retries retried tries redirect redirects redirected hops node \
+         nodeid server served host hostname addr address endpoint port peer replica leader via seed \
+         test scenario thread pid tid goroutine note remark comment logger caller nemesis|duration \
+         dur time timestamp ts wall mono clock date timezone tz timeout seq seqno seqnum sequence \
+         region zone term bytes size metadata level line func function module header",
     ),
     (
         Weight::Remark,
-        "id uuid uid index idx run phase round step iteration msg message detail details reason why \
-         cause description debug http meta context ctx label labels name tag file source src target \
-         url path worker client process",
+        "run phase round step iteration msg message detail details reason why cause description debug \
+         http meta context ctx label labels worker client process|id uuid uid index idx name tag file \
+         source src target url path",
     ),
 ];
 
+/// Words that say nothing of a field's use.
+const FILLERS: &str = "ns us ms s sec secs seconds millis micros nanos unix utc iso at of x n no num \
+                       number count total op operation request req response call return start end \
+                       event log raft commit value payload local rel relative";
+
 impl Weight {
+    /// A request cannot know how long it will take, so its `duration` is no latency.
+    pub(crate) fn is_lifetime_in_request(name: &str) -> bool {
+        name.to_lowercase().starts_with("duration")
+    }
+
     /// Weighs a name such as `if_match`, `raftTerm` or `X-Trace-ID`.
     pub(crate) fn of(name: &str) -> Weight {
         let (mut spaced, mut is_after_lower) = (String::new(), false);
@@ -56,7 +67,13 @@ impl Weight {
             words[..],
             ["op" | "operation" | "request" | "req", "id" | "index"]
         );
-        let listed = (WORDS.iter()).find(|(_, list)| words.iter().any(|word| is_in(list, word)));
+        let is_listed = |word: &&str| {
+            let mut lists = WORDS.iter().flat_map(|(_, list)| list.split('|'));
+            is_in(FILLERS, word) || lists.any(|list| is_in(list, word))
+        };
+        let count = 1 + usize::from(words.iter().all(is_listed));
+        let has = |list| words.iter().any(|word| is_in(list, word));
+        let listed = (WORDS.iter()).find(|(_, lists)| lists.split('|').take(count).any(has));
         match listed {
             _ if is_id => Weight::Diagnostic,
             Some((weight, _)) => *weight,

@@ -267,7 +267,6 @@ impl Operations<'_, '_> {
         self.end(entry, &said, meaning, is_answered)?;
         let (Found { calls, .. }, events) = (&mut self.found, &mut self.timeline.events);
         let mut facts = Facts {
-            client: Some(client).filter(|it| !it.is_nil()),
             is_query: matches!(f, "get" | "read" | "scan" | "range" | "contains"),
             ..Facts::default()
         };
