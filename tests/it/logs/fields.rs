@@ -33,6 +33,7 @@ fn an_unknown_field_of_an_update_stops_the_verdict() {
         (&records("op=put key=a value=1 db=1; op=put key=a value=2 db=2; op=get key=a value=1 db=1").replace("client=3", "client=1"), KV, 2, "ROLE=db"),
         (&events("write value=1 duration=5 >; read > value=null"), REGISTER, 2, "ROLE=duration"),
         (&events("write value=1 > duration=5; read > value=null"), REGISTER, 1, "INVALID"),
+        (&events("write value=1 > written=false; read > value=null"), REGISTER, 2, "written"),
         (&all("cluster=blue"), KV, 0, "VALID"),
         (&lost("latency_ms"), KV, 0, "VALID"),
         (&lost("traceId"), KV, 0, "VALID"),
