@@ -3,6 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
+use crate::history::Outcome;
 use crate::value::Value;
 
 /// The process that an event belongs to.
@@ -83,4 +84,37 @@ pub struct Event {
     /// Every node tried in order, redirects and repeated attempts included; empty when there was
     /// only one.
     pub path: Vec<Arc<str>>,
+}
+
+impl Event {
+    /// Creates an event with nothing optional, at index and time 0.
+    pub(crate) fn new(process: Process, kind: EventType, f: Arc<str>, value: Value) -> Self {
+        Event {
+            index: 0,
+            time_ns: 0,
+            process,
+            kind,
+            f,
+            key: None,
+            value,
+            node: None,
+            error: None,
+            path: Vec::new(),
+        }
+    }
+
+    /// Creates an event of the nemesis.
+    pub(crate) fn note(f: impl Into<Arc<str>>, value: Value) -> Self {
+        Event::new(Process::Nemesis, EventType::Info, f.into(), value)
+    }
+}
+
+impl From<Outcome> for EventType {
+    fn from(outcome: Outcome) -> Self {
+        match outcome {
+            Outcome::Ok => EventType::Ok,
+            Outcome::Fail => EventType::Fail,
+            Outcome::Info => EventType::Info,
+        }
+    }
 }

@@ -2,7 +2,6 @@
 //! values are interned.
 
 mod copy;
-mod halves;
 mod intern;
 mod list;
 mod packed;
@@ -12,14 +11,12 @@ mod steps;
 mod values;
 
 use std::fmt;
-use std::iter::FusedIterator;
 use std::sync::Arc;
 
 pub use intern::Symbol;
 pub use list::List;
 pub use packed::Packed;
 
-pub(crate) use halves::{Contents, Stamps};
 pub(crate) use intern::Symbols;
 pub(crate) use positions::Positions;
 pub(crate) use processes::{NEMESIS, Processes};
@@ -154,11 +151,8 @@ impl Events {
     }
 
     /// Iterates over the events in order.
-    pub fn iter(&self) -> Iter<'_> {
-        Iter {
-            events: self,
-            positions: 0..self.len(),
-        }
+    pub fn iter(&self) -> impl DoubleEndedIterator<Item = Event> + ExactSizeIterator + Clone {
+        (0..self.len()).map(|at| self.get(at))
     }
 
     /// Iterates over the nemesis events in order, without scanning client events.
@@ -560,37 +554,9 @@ impl From<Vec<Event>> for Events {
 
 impl<'a> IntoIterator for &'a Events {
     type Item = Event;
-    type IntoIter = Iter<'a>;
+    type IntoIter = Box<dyn Iterator<Item = Event> + Send + 'a>;
 
-    fn into_iter(self) -> Iter<'a> {
-        self.iter()
+    fn into_iter(self) -> Self::IntoIter {
+        Box::new(self.iter())
     }
 }
-
-/// An iterator over the events of a history.
-#[derive(Debug, Clone)]
-pub struct Iter<'a> {
-    events: &'a Events,
-    positions: std::ops::Range<usize>,
-}
-
-impl Iterator for Iter<'_> {
-    type Item = Event;
-
-    fn next(&mut self) -> Option<Event> {
-        self.positions.next().map(|at| self.events.get(at))
-    }
-
-    fn size_hint(&self) -> (usize, Option<usize>) {
-        self.positions.size_hint()
-    }
-}
-
-impl DoubleEndedIterator for Iter<'_> {
-    fn next_back(&mut self) -> Option<Event> {
-        self.positions.next_back().map(|at| self.events.get(at))
-    }
-}
-
-impl ExactSizeIterator for Iter<'_> {}
-impl FusedIterator for Iter<'_> {}

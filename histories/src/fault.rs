@@ -99,14 +99,7 @@ impl Fault {
         Event {
             index,
             time_ns,
-            process: Process::Nemesis,
-            kind: EventType::Info,
-            f: self.kind.clone(),
-            key: None,
-            value: Value::Map(value),
-            node: None,
-            error: None,
-            path: Vec::new(),
+            ..Event::note(self.kind.clone(), Value::Map(value))
         }
     }
 }

@@ -30,7 +30,6 @@ pub fn survive(format: Format, bytes: &[u8]) {
         let do_readers_agree = match format {
             Format::Jsonl => lines::readers_agree(&bytes, Style::Json),
             Format::Edn => lines::readers_agree(&bytes, Style::Edn),
-            Format::Binary => binary::readers_agree(&bytes),
             _ => true,
         };
         assert!(do_readers_agree, "the fast and the exact reader disagree");

@@ -46,7 +46,7 @@ pub use value::Value;
 
 // For Whitewater's other crates.
 pub use event::{Event, EventType, Process};
-pub use events::{Events, Iter, List, Packed, Symbol};
+pub use events::{Events, List, Packed, Symbol};
 pub use fault::{Fault, FaultPhase};
 pub use formats::{
     CHUNK_EVENTS_MAX, CannotExpress, Encoding, Parts, ReadErrorKind, Tail, WriteError, compare,
@@ -54,7 +54,7 @@ pub use formats::{
 };
 pub use history::{FailedCas, Header, RunInfo};
 pub use kafka::{REBALANCE_LOG, SEEK_TO_BEGINNING};
-pub use operations::{OperationIter, PackedOperation, Place, Turn, Turns};
+pub use operations::{PackedOperation, Place, Turn, Turns};
 pub use position::Position;
 pub use recorder::{
     Completion, Invocation, RECORDED_CHUNK_EVENTS_MAX, RecordError, Recorded, Recorder,

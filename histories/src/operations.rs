@@ -160,23 +160,18 @@ fn events_of(operation: &Operation, last: Point) -> (Event, Option<Event>) {
     let mut invocation = Event {
         index: operation.invoked.index,
         time_ns: operation.invoked.time_ns,
-        process: Process::Client(operation.process),
-        kind: EventType::Invoke,
-        f: operation.f.clone(),
         key: operation.key.clone(),
-        value: operation.input.clone(),
-        node: None,
-        error: None,
-        path: Vec::new(),
+        ..Event::new(
+            Process::Client(operation.process),
+            EventType::Invoke,
+            operation.f.clone(),
+            operation.input.clone(),
+        )
     };
     let mut completion = ended.map(|ended| Event {
         index: ended.index,
         time_ns: ended.time_ns,
-        kind: match operation.outcome {
-            Outcome::Ok => EventType::Ok,
-            Outcome::Fail => EventType::Fail,
-            Outcome::Info => EventType::Info,
-        },
+        kind: operation.outcome.into(),
         value: operation.output.clone(),
         ..invocation.clone()
     });
@@ -401,11 +396,8 @@ impl<'a> Operations<'a> {
     }
 
     /// Iterates over the operations in invocation order.
-    pub fn iter(&self) -> OperationIter<'_> {
-        OperationIter {
-            operations: self,
-            numbers: 0..self.len(),
-        }
+    pub fn iter(&self) -> impl DoubleEndedIterator<Item = Operation> + ExactSizeIterator + Clone {
+        (0..self.len()).map(|number| self.get(number))
     }
 
     /// Collects the operations in invocation order.
@@ -468,44 +460,12 @@ impl Point {
 
 impl<'a> IntoIterator for &'a Operations<'_> {
     type Item = Operation;
-    type IntoIter = OperationIter<'a>;
+    type IntoIter = Box<dyn Iterator<Item = Operation> + Send + 'a>;
 
-    fn into_iter(self) -> OperationIter<'a> {
-        self.iter()
+    fn into_iter(self) -> Self::IntoIter {
+        Box::new(self.iter())
     }
 }
-
-/// An iterator over the operations of a history.
-#[derive(Debug, Clone)]
-pub struct OperationIter<'a> {
-    operations: &'a Operations<'a>,
-    numbers: std::ops::Range<usize>,
-}
-
-impl Iterator for OperationIter<'_> {
-    type Item = Operation;
-
-    fn next(&mut self) -> Option<Operation> {
-        self.numbers
-            .next()
-            .map(|number| self.operations.get(number))
-    }
-
-    fn size_hint(&self) -> (usize, Option<usize>) {
-        self.numbers.size_hint()
-    }
-}
-
-impl DoubleEndedIterator for OperationIter<'_> {
-    fn next_back(&mut self) -> Option<Operation> {
-        self.numbers
-            .next_back()
-            .map(|number| self.operations.get(number))
-    }
-}
-
-impl ExactSizeIterator for OperationIter<'_> {}
-impl FusedIterator for OperationIter<'_> {}
 
 /// An iterator over invocations and completions.
 ///

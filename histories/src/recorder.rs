@@ -208,24 +208,11 @@ impl Recorder {
     ///
     /// Fails if the history cannot be written. Do not send the request in that case.
     pub fn invoke(&self, invocation: Invocation) -> Result<Point, RecordError> {
-        let Invocation {
-            process,
-            f,
-            key,
-            value,
-            node,
-        } = invocation;
+        let process = Process::Client(invocation.process);
         self.record(Event {
-            index: 0,
-            time_ns: 0,
-            process: Process::Client(process),
-            kind: EventType::Invoke,
-            f,
-            key,
-            value,
-            node,
-            error: None,
-            path: Vec::new(),
+            key: invocation.key,
+            node: invocation.node,
+            ..Event::new(process, EventType::Invoke, invocation.f, invocation.value)
         })
     }
 
@@ -249,31 +236,16 @@ impl Recorder {
         completion: Completion,
         position: Position,
     ) -> Result<Point, RecordError> {
-        let Completion {
-            process,
-            f,
-            key,
-            outcome,
-            value,
-            node,
-            error,
-            path,
-        } = completion;
+        let (process, kind) = (
+            Process::Client(completion.process),
+            completion.outcome.into(),
+        );
         let event = Event {
-            index: 0,
-            time_ns: 0,
-            process: Process::Client(process),
-            kind: match outcome {
-                Outcome::Ok => EventType::Ok,
-                Outcome::Fail => EventType::Fail,
-                Outcome::Info => EventType::Info,
-            },
-            f,
-            key,
-            value,
-            node,
-            error,
-            path,
+            key: completion.key,
+            node: completion.node,
+            error: completion.error,
+            path: completion.path,
+            ..Event::new(process, kind, completion.f, completion.value)
         };
         self.record_at(event, position, None)
     }
@@ -293,18 +265,7 @@ impl Recorder {
     ///
     /// Fails if the history cannot be written.
     pub fn note(&self, f: &str, value: Value) -> Result<Point, RecordError> {
-        self.record(Event {
-            index: 0,
-            time_ns: 0,
-            process: Process::Nemesis,
-            kind: EventType::Info,
-            f: f.into(),
-            key: None,
-            value,
-            node: None,
-            error: None,
-            path: Vec::new(),
-        })
+        self.record(Event::note(f, value))
     }
 
     /// Records an event of another history at the time that it has there, unless that is past.

@@ -15,24 +15,20 @@
 //! history as torn. A checksum mismatch is an error, both in the payload and in the 20-byte frame
 //! header that holds its length.
 
-mod chunks;
 mod decode;
 mod encode;
 
 use std::io::{self, Read, Write};
-use std::num::NonZero;
-use std::thread;
+use std::ops::RangeInclusive;
 
 pub(crate) use encode::Chunk;
-
-use chunks::{Chunks, RawChunk};
 
 use super::HISTORY_BYTES_MAX;
 use super::error::{ReadError, ReadErrorKind};
 use super::input::unreadable;
 use super::jsonl;
 use super::parts::Start;
-use crate::events::Events;
+use crate::events::{EVENTS_MAX, Events};
 use crate::fault::Fault;
 use crate::history::{FailedCas, Header, History};
 use crate::json;
@@ -49,9 +45,6 @@ pub const CHUNK_EVENTS_MAX: usize = 1 << 16;
 
 /// A chunk is closed once its strings reach about this size.
 const CHUNK_TEXT_BYTES_MAX: usize = 8 << 20;
-
-/// A history shorter than this is read on one thread.
-const THREADS_BYTES_MIN: u64 = 1 << 18;
 
 /// The kinds of frames.
 const HEADER_FRAME: u8 = 1;
@@ -151,90 +144,56 @@ impl Frame {
 
 /// Reads a binary history of about `length` bytes.
 pub(crate) fn read(source: impl Read, length: u64) -> Result<History, ReadError> {
-    let threads = match length {
-        0..THREADS_BYTES_MIN => 1,
-        _ => thread::available_parallelism().map_or(1, NonZero::get),
-    };
-    read_with(source, length, threads > 1)
-}
-
-/// Reads a binary history, on two threads or on this one; the result is the same.
-fn read_with(source: impl Read, length: u64, two: bool) -> Result<History, ReadError> {
     let mut source = source.take(HISTORY_BYTES_MAX.max(length).saturating_add(1));
-    let mut payload = Vec::new();
-    let mut history = History::default();
-    if !read_preamble(&mut source, &mut payload, &mut history)? {
-        history.torn = true;
-        return Ok(history);
+    let history = read_section(&mut source, &mut Start::default(), length..=u64::MAX)?;
+    if source.limit() == 0 {
+        return Err(ReadErrorKind::TooLong.nowhere());
     }
-    let mut chunks = Chunks::new(source, length);
-    let events = &mut history.events;
-    history.torn = match two {
-        true => chunks.read_on_two_threads(events)?,
-        false => chunks.read(events)?,
-    };
-    check_faults(&history.events)?;
     history.validate()?;
     Ok(history)
 }
 
-/// Reads chunks until their payloads total at least `bytes`, and counts them in `start`.
+/// Reads chunks until they total the most `bytes`, and counts them in `start`. It expects the least.
 pub(crate) fn read_section(
     source: &mut impl Read,
     start: &mut Start,
-    bytes: u64,
+    bytes: RangeInclusive<u64>,
 ) -> Result<History, ReadError> {
     let (mut history, mut payload, mut read) = (History::default(), Vec::new(), 0);
     history.torn = start.offset == 0 && !read_preamble(source, &mut payload, &mut history)?;
-    while read < bytes && !history.torn {
-        let first = start.events + history.events.len();
-        match read_frame(source, &mut payload, start.records, first)? {
-            Next::Frame(frame) => {
-                history
-                    .events
-                    .append(decode_chunk(&frame, &payload, start.records, first)?, 0);
-                start.records += 1;
-                read += u64::from(frame.length);
+    let events = &mut history.events;
+    while read < *bytes.end() && !history.torn {
+        let (chunk, first) = (start.records, start.events + events.len());
+        let frame = match read_frame(source, &mut payload, chunk, first)? {
+            Next::Frame(_) if events.len() > EVENTS_MAX - CHUNK_EVENTS_MAX => {
+                return Err(ReadErrorKind::TooLong.nowhere());
             }
-            Next::Torn => history.torn = true,
-            Next::End => break,
+            Next::Frame(frame) => frame,
+            next => {
+                history.torn = matches!(next, Next::Torn);
+                break;
+            }
+        };
+        check_frame(&frame, chunk)?;
+        decode::chunk(events, &frame, &payload).map_err(|expected| {
+            let end = first + frame.events;
+            malformed(&format!(
+                "chunk {chunk}, events {first} to {end}: expected {expected}, found something else"
+            ))
+        })?;
+        if read == 0 {
+            events.reserve(
+                frame
+                    .events
+                    .saturating_mul(*bytes.start() as usize / payload.len()),
+            );
         }
+        (start.records, read) = (chunk + 1, read + u64::from(frame.length));
     }
-    check_faults(&history.events)?;
+    for event in events.nemesis() {
+        Fault::check(&event).map_err(|why| malformed(&format!("event {}: {why}", event.index)))?;
+    }
     Ok(history)
-}
-
-/// Decodes chunk `number`, which follows `first` events.
-fn decode_chunk(
-    frame: &Frame,
-    payload: &[u8],
-    number: usize,
-    first: usize,
-) -> Result<Events, ReadError> {
-    check_frame(frame, number)?;
-    let raw = RawChunk {
-        number,
-        first: 0,
-        events: frame.events,
-        has_positions: frame.has_positions(),
-        estimated_events: None,
-        payload: payload.to_vec(),
-    };
-    let mut chunk = Events::new();
-    let (mut stamps, mut contents) = chunk.halves();
-    decode::both(&mut stamps, &mut contents, &raw).map_err(|failure| failure.error(first))?;
-    Ok(chunk)
-}
-
-/// Checks that reading on one thread and on two gives the same result.
-#[cfg(any(test, feature = "fuzz"))]
-pub(crate) fn readers_agree(bytes: &[u8]) -> bool {
-    let length = bytes.len() as u64;
-    match [false, true].map(|two| read_with(bytes, length, two)) {
-        [Ok(one), Ok(other)] => one == other,
-        [Err(one), Err(other)] => one.to_string() == other.to_string(),
-        _ => false,
-    }
 }
 
 /// Recomputes all checksums, so that mutated frames reach the decoder.
@@ -269,7 +228,7 @@ impl IncrementalReader {
         let (mut events, mut rest) = (Events::new(), &self.rest[..]);
         while !rest.is_empty() {
             let (mut source, next) = (rest, &mut self.next);
-            let section = read_section(&mut source, next, u64::from(next.offset > 0))?;
+            let section = read_section(&mut source, next, 0..=u64::from(next.offset > 0))?;
             if section.torn {
                 break;
             }
@@ -370,12 +329,6 @@ fn check_frame(frame: &Frame, chunk: usize) -> Result<(), ReadError> {
         )));
     }
     Ok(())
-}
-
-fn check_faults(events: &Events) -> Result<(), ReadError> {
-    events.nemesis().try_for_each(|event| {
-        Fault::check(&event).map_err(|error| malformed(&format!("event {}: {error}", event.index)))
-    })
 }
 
 /// Overwrites `buffer` with the next `count` bytes, or with all that are left.

@@ -169,10 +169,7 @@ fn sort_by_index(events: &mut Events) -> Result<String, ReadError> {
         return Ok("indexes repeat: the order of the file counts".to_owned());
     }
     let mut sorted = Events::new();
-    for at in order {
-        let line = events.line(at).unwrap_or(0);
-        sorted.push_with_line(&events.get(at), events.annotation(at), line);
-    }
+    sorted.copy_from(events, order);
     *events = sorted;
     Ok("the events are in another order than their indexes, which count".to_owned())
 }

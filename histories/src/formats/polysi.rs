@@ -17,7 +17,7 @@ use rustc_hash::FxHashMap;
 use super::error::{ReadError, ReadErrorKind};
 use super::records::Origin;
 use super::threads;
-use crate::event::{Event, EventType, Process};
+use crate::event::{Event, EventType};
 use crate::events::{Events, Packed, Values};
 use crate::history::History;
 use crate::value::Value;
@@ -262,18 +262,7 @@ pub(super) fn read(text: &str, keeps_zeros: bool) -> Result<(History, Origin), R
             !(is_first && txn.writes_only_zeros)
         });
     }
-    events.push(Event {
-        index: 0,
-        time_ns: 0,
-        process: Process::Nemesis,
-        kind: EventType::Info,
-        f: UNTIMED.into(),
-        key: None,
-        value: Value::Nil,
-        node: None,
-        error: None,
-        path: Vec::new(),
-    });
+    events.push(Event::note(UNTIMED, Value::Nil));
     push_events(&mut events, &all, &steps);
     Ok((
         History {

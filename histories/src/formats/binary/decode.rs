@@ -1,142 +1,62 @@
 //! Decodes a chunk's payload into events. The input is untrusted: every reference is
 //! bounds-checked, and allocations are bounded by the size of the input.
-//!
-//! Stamps and contents are decoded separately, in sequence or on two threads. Each decoder skips
-//! the other's columns.
 
-use super::chunks::{DecodeError, RawChunk};
+use super::Frame;
 use super::encode::{JSON, TEXT, unzigzag};
 use crate::event::EventType;
-use crate::events::{Contents, NEMESIS, Packed, Stamps, Symbol};
+use crate::events::{Events, NEMESIS, Packed, Symbol};
 use crate::json;
 use crate::position::Annotation;
-use crate::value::Value;
 
 /// A description of the expected input, for error messages.
 type Expected = &'static str;
 
 /// Appends a chunk's events. On error, the columns may be partly filled.
-pub(super) fn both(
-    to_stamps: &mut Stamps<'_>,
-    to_contents: &mut Contents<'_>,
-    raw: &RawChunk,
-) -> Result<(), DecodeError> {
-    match (stamps(to_stamps, raw), contents(to_contents, raw)) {
-        (Ok(()), Ok(())) => Ok(()),
-        (Err(failure), Ok(())) | (Ok(()), Err(failure)) => Err(failure),
-        (Err(one), Err(other)) => Err(one.min(other)),
-    }
-}
-
-/// Appends a chunk's stamps. On error, the columns may be partly filled.
-pub(super) fn stamps(stamps: &mut Stamps<'_>, raw: &RawChunk) -> Result<(), DecodeError> {
-    if let Some(events) = raw.estimated_events {
-        stamps.reserve(events);
-    }
-    let mut bytes = Bytes(&raw.payload);
-    try_stamps(stamps, raw, &mut bytes)
-        .map_err(|expected| raw.decode_error(bytes.0.len(), expected))
-}
-
-/// Appends a chunk's contents. On error, the columns may be partly filled.
-pub(super) fn contents(contents: &mut Contents<'_>, raw: &RawChunk) -> Result<(), DecodeError> {
-    if let Some(events) = raw.estimated_events {
-        contents.reserve(events);
-    }
-    let mut bytes = Bytes(&raw.payload);
-    try_contents(contents, raw, &mut bytes)
-        .map_err(|expected| raw.decode_error(bytes.0.len(), expected))
-}
-
-fn try_stamps(
-    stamps: &mut Stamps<'_>,
-    raw: &RawChunk,
-    bytes: &mut Bytes<'_>,
-) -> Result<(), Expected> {
-    bytes.skip_names()?;
-    bytes.skip_table()?;
-    let mut slots = Vec::new();
-    for _ in 0..bytes.varint()? {
-        slots.push(stamps.processes.client_slot(bytes.varint()?));
-    }
-    let count = raw.events;
+pub(super) fn chunk(events: &mut Events, frame: &Frame, payload: &[u8]) -> Result<(), Expected> {
+    let (bytes, first, count) = (&mut Bytes(payload), events.next_position(), frame.events);
+    let names = bytes.list(|bytes| Ok(events.symbols.intern(bytes.text()?)))?;
+    let table = bytes.list(|bytes| match bytes.take(1)? {
+        [TEXT] => Ok(events.table.pack_text(bytes.text()?)),
+        [JSON] => Ok(events.pack(&json::parse(bytes.text()?).map_err(|_| "a value as JSON")?)),
+        _ => Err("a kind of value that is known"),
+    })?;
+    let slots = bytes.list(|bytes| Ok(events.processes.client_slot(bytes.varint()?)))?;
     if count == 0 {
         return Err("a chunk of one event at least");
     }
-    kinds(stamps, bytes.take(count)?)?;
-    indexes(stamps, bytes, count)?;
-    let mut time_ns = bytes.fixed()?;
-    stamps.times.push(time_ns);
-    bytes.column(count - 1)?.extend(stamps.times, |difference| {
-        time_ns = time_ns.wrapping_add(difference);
-        time_ns
-    });
-    let mut valid = true;
-    let mut position = raw.first;
-    let nemesis = &mut *stamps.nemesis;
-    bytes.column(count)?.extend(stamps.slots, |number| {
-        let slot = match number.checked_sub(1) {
-            None => {
-                nemesis.push(position);
-                NEMESIS
-            }
-            Some(at) => find(&slots, at, &mut valid),
-        };
+    stamps(events, bytes, count)?;
+    let (mut valid, mut position) = (true, first);
+    bytes.column(count)?.extend(&mut events.slots, |number| {
         position += 1;
-        slot
+        if number == 0 {
+            events.nemesis.push(position - 1);
+        }
+        (number.checked_sub(1)).map_or(NEMESIS, |at| find(&slots, at, &mut valid))
     });
-    stamps.lines.repeat(0, count);
-    valid.then_some(()).ok_or(NUMBER)
-}
-
-fn try_contents(
-    contents: &mut Contents<'_>,
-    raw: &RawChunk,
-    bytes: &mut Bytes<'_>,
-) -> Result<(), Expected> {
-    let names = names(contents, bytes)?;
-    let table = table(contents, bytes)?;
-    let count = raw.events;
-    bytes.skip_clients()?;
-    if count == 0 {
-        return Err("a chunk of one event at least");
-    }
-    bytes.take(count)?;
-    for columns_len in [count - 1, count - 1] {
-        bytes.fixed()?;
-        bytes.column(columns_len)?;
-    }
-    bytes.column(count)?;
-
-    let mut valid = true;
-    let nameless = contents.symbols.find("");
-    let mut named = true;
-    bytes.column(count)?.extend(contents.fs, |number| {
-        let name = find(&names, number, &mut valid);
-        named &= Some(name) != nameless;
-        name
-    });
-    if valid && !named {
+    (bytes.column(count)?).extend(&mut events.fs, |number| find(&names, number, &mut valid));
+    if valid && (events.symbol("")).is_some_and(|it| events.fs[first as usize..].contains(&it)) {
         return Err("an operation's name");
     }
-    let column = bytes.column(count)?;
-    if !column.is_nil() {
-        contents.keys.resize(raw.first as usize, Packed::NIL);
-        column.extend(contents.keys, |bits| packed(&table, bits, &mut valid));
+    let keys = bytes.column(count)?;
+    if !keys.is_nil() {
+        events.keys.resize(first as usize, Packed::NIL);
+        keys.extend(&mut events.keys, |bits| packed(&table, bits, &mut valid));
     }
-    bytes
-        .column(count)?
-        .extend(contents.values, |bits| packed(&table, bits, &mut valid));
-    nodes(contents, bytes, raw, &names)?;
-    sparse_columns(contents, bytes, raw, &names)?;
-    if raw.has_positions {
-        log_positions(contents, bytes, raw)?;
+    (bytes.column(count)?).extend(&mut events.values, |bits| packed(&table, bits, &mut valid));
+    valid.then_some(()).ok_or(NUMBER)?;
+    let nodes = bytes.column(count)?;
+    if nodes.width > 0 {
+        events.nodes.resize(first as usize, 0);
+        nodes.extend(&mut events.nodes, |number| {
+            (number.checked_sub(1)).map_or(0, |at| find(&names, at, &mut valid).0 + 1)
+        });
     }
-    match (valid, bytes.0) {
-        (false, _) => Err(NUMBER),
-        (true, []) => Ok(()),
-        (true, _) => Err("the end of the chunk"),
+    valid.then_some(()).ok_or("the number of a node")?;
+    sparse_columns(events, bytes, (first, count), &names)?;
+    if frame.has_positions() {
+        log_positions(events, bytes, (first, count))?;
     }
+    (bytes.0.is_empty().then_some(())).ok_or("the end of the chunk")
 }
 
 /// The error for a reference outside the chunk's tables.
@@ -170,81 +90,39 @@ fn packed(table: &[Packed], bits: u64, valid: &mut bool) -> Packed {
     }
 }
 
-/// Reads and interns the chunk's names.
-fn names(contents: &mut Contents<'_>, bytes: &mut Bytes<'_>) -> Result<Vec<Symbol>, Expected> {
-    let mut names = Vec::new();
-    for _ in 0..bytes.varint()? {
-        names.push(contents.symbols.intern(bytes.text()?));
-    }
-    Ok(names)
-}
-
-/// Reads and packs the chunk's value table.
-fn table(contents: &mut Contents<'_>, bytes: &mut Bytes<'_>) -> Result<Vec<Packed>, Expected> {
-    let mut table = Vec::new();
-    for _ in 0..bytes.varint()? {
-        table.push(match bytes.take(1)? {
-            [TEXT] => contents.table.pack_text(bytes.text()?),
-            [JSON] => {
-                let value: Value = json::parse(bytes.text()?).map_err(|_| "a value as JSON")?;
-                contents.table.pack(&value)
-            }
-            _ => return Err("a kind of value that is known"),
-        });
-    }
-    Ok(table)
-}
-
-fn kinds(stamps: &mut Stamps<'_>, bytes: &[u8]) -> Result<(), Expected> {
-    let is_unknown = |kind: &u8| usize::from(*kind) >= EventType::ALL.len();
-    if bytes.iter().any(is_unknown) {
+/// Decodes the types, indexes and times.
+fn stamps(events: &mut Events, bytes: &mut Bytes<'_>, count: usize) -> Result<(), Expected> {
+    let kinds = bytes.take(count)?;
+    if (kinds.iter()).any(|kind| usize::from(*kind) >= EventType::ALL.len()) {
         return Err("a type of event");
     }
-    let kind = |kind: &u8| EventType::ALL[usize::from(*kind & 3)];
-    stamps.kinds.extend(bytes.iter().map(kind));
-    Ok(())
-}
-
-fn indexes(stamps: &mut Stamps<'_>, bytes: &mut Bytes<'_>, count: usize) -> Result<(), Expected> {
+    (events.kinds).extend(kinds.iter().map(|it| EventType::ALL[usize::from(it & 3)]));
     let mut index = bytes.fixed()?;
-    stamps.indexes.push(index);
-    let gaps = bytes.column(count - 1)?;
-    if gaps.width == 0 {
-        stamps.indexes.count_from(index.wrapping_add(1), count - 1);
-    } else {
-        gaps.for_each(|gap| {
-            index = index.wrapping_add(gap).wrapping_add(1);
-            stamps.indexes.push(index);
-        });
+    match bytes.column(count - 1)? {
+        gaps if gaps.width == 0 => events.indexes.count_from(index, count),
+        gaps => {
+            events.indexes.push(index);
+            gaps.extend(&mut Vec::new(), |gap| {
+                index = index.wrapping_add(gap).wrapping_add(1);
+                events.indexes.push(index);
+            });
+        }
     }
-    Ok(())
-}
-
-fn nodes(
-    contents: &mut Contents<'_>,
-    bytes: &mut Bytes<'_>,
-    raw: &RawChunk,
-    names: &[Symbol],
-) -> Result<(), Expected> {
-    let column = bytes.column(raw.events)?;
-    if column.width == 0 {
-        return Ok(());
-    }
-    let mut valid = true;
-    let nodes = &mut *contents.nodes;
-    nodes.resize(raw.first as usize, 0);
-    column.extend(nodes, |number| match number.checked_sub(1) {
-        None => 0,
-        Some(at) => find(names, at, &mut valid).0 + 1,
+    let mut time_ns = bytes.fixed()?;
+    events.times.push(time_ns);
+    bytes.column(count - 1)?.extend(&mut events.times, |step| {
+        time_ns = time_ns.wrapping_add(step);
+        time_ns
     });
-    valid.then_some(()).ok_or("the number of a node")
+    events.lines.repeat(0, count);
+    Ok(())
 }
 
 /// Decodes the sparse columns: errors and paths.
 fn sparse_columns(
-    contents: &mut Contents<'_>,
+    events: &mut Events,
     bytes: &mut Bytes<'_>,
-    raw: &RawChunk,
+    (first, count): (u32, usize),
     names: &[Symbol],
 ) -> Result<(), Expected> {
     let name = |bytes: &mut Bytes<'_>| {
@@ -252,56 +130,44 @@ fn sparse_columns(
         names.get(number).copied().ok_or("the number of a name")
     };
     let mut next = 0;
-    for _ in 0..bytes.varint()? {
-        let position = raw.first + position(bytes, &mut next, raw.events)?;
-        contents.errors.push((position, name(bytes)?));
-    }
+    let errors = bytes.list(|it| Ok((first + position(it, &mut next, count)?, name(it)?)))?;
+    events.errors.extend(errors);
     next = 0;
     for _ in 0..bytes.varint()? {
-        let position = raw.first + position(bytes, &mut next, raw.events)?;
-        let length = bytes.varint()?;
-        if length == 0 {
-            return Err("a node of a path");
-        }
-        for _ in 0..length {
-            let node = name(bytes)?;
-            contents.path_nodes.push(node);
-        }
-        contents.end_path(position);
+        let position = first + position(bytes, &mut next, count)?;
+        let path = Some(bytes.list(name)?).filter(|path| !path.is_empty());
+        events.path_nodes.extend(path.ok_or("a node of a path")?);
+        events.end_path(position);
     }
     Ok(())
 }
 
 /// Decodes the positions in the system's log.
 fn log_positions(
-    contents: &mut Contents<'_>,
+    events: &mut Events,
     bytes: &mut Bytes<'_>,
-    raw: &RawChunk,
+    (first, events_len): (u32, usize),
 ) -> Result<(), Expected> {
     let count = usize::try_from(bytes.varint()?).unwrap_or(usize::MAX);
-    if count == 0 || count > raw.events {
+    if count == 0 || count > events_len {
         return Err("as many positions as events at most");
     }
-    let (mut gaps, mut parts) = (Vec::new(), Vec::new());
-    bytes.column(count)?.extend(&mut gaps, |gap| gap);
-    bytes.column(count)?.extend(&mut parts, |parts| parts);
-    let (mut changes, mut as_ofs) = (Vec::new(), Vec::new());
-    for numbers in [&mut changes, &mut as_ofs] {
-        let least = bytes.fixed()?;
-        let column = bytes.column(count)?;
-        column.extend(numbers, |above| least.wrapping_add(above));
+    let mut columns = [const { Vec::new() }; 4];
+    for (at, numbers) in columns.iter_mut().enumerate() {
+        let least = if at < 2 { 0 } else { bytes.fixed()? };
+        (bytes.column(count)?).extend(numbers, |above| least.wrapping_add(above));
     }
     let mut next = 0_u64;
-    let rows = gaps.iter().zip(parts).zip(changes.iter().zip(as_ofs));
-    for ((gap, parts), (change, as_of)) in rows {
-        let at = next.saturating_add(*gap);
-        if at >= raw.events as u64 {
+    for row in 0..count {
+        let [gap, parts, change, as_of] = columns.each_ref().map(|numbers| numbers[row]);
+        let at = next.saturating_add(gap);
+        if at >= events_len as u64 {
             return Err("positions in order");
         }
         next = at + 1;
         let parts = u8::try_from(parts).unwrap_or(0);
-        let row = Annotation::from_parts(parts, *change, as_of).ok_or("the parts of a position")?;
-        contents.positions.push(raw.first + at as u32, row);
+        let row = Annotation::from_parts(parts, change, as_of).ok_or("the parts of a position")?;
+        events.positions.push(first + at as u32, row);
     }
     Ok(())
 }
@@ -348,40 +214,16 @@ impl<'a> Bytes<'a> {
     }
 
     fn text(&mut self) -> Result<&'a str, Expected> {
-        let text = Bytes(self.0).text_bytes()?;
-        let text = std::str::from_utf8(text).map_err(|_| "UTF-8 text")?;
-        self.text_bytes()?;
-        Ok(text)
-    }
-
-    fn text_bytes(&mut self) -> Result<&'a [u8], Expected> {
         let length = usize::try_from(self.varint()?).map_err(|_| "more bytes")?;
-        self.take(length)
+        str::from_utf8(self.take(length)?).map_err(|_| "UTF-8 text")
     }
 
-    /// Skips the chunk's names.
-    fn skip_names(&mut self) -> Result<(), Expected> {
-        for _ in 0..self.varint()? {
-            self.text_bytes()?;
-        }
-        Ok(())
-    }
-
-    /// Skips the chunk's value table.
-    fn skip_table(&mut self) -> Result<(), Expected> {
-        for _ in 0..self.varint()? {
-            self.take(1)?;
-            self.text_bytes()?;
-        }
-        Ok(())
-    }
-
-    /// Skips the chunk's client processes.
-    fn skip_clients(&mut self) -> Result<(), Expected> {
-        for _ in 0..self.varint()? {
-            self.varint()?;
-        }
-        Ok(())
+    /// Reads a count, and so many items. Each takes at least one byte.
+    fn list<T>(
+        &mut self,
+        mut item: impl FnMut(&mut Self) -> Result<T, Expected>,
+    ) -> Result<Vec<T>, Expected> {
+        (0..self.varint()?).map(|_| item(self)).collect()
     }
 
     fn column(&mut self, count: usize) -> Result<Column<'a>, Expected> {
@@ -412,38 +254,22 @@ impl Column<'_> {
         self.width == 1 && self.bytes.iter().all(|byte| u64::from(*byte) == nil)
     }
 
-    #[inline]
-    fn for_each(&self, each: impl FnMut(u64)) {
-        let mut done: Vec<()> = Vec::new();
-        self.extend(&mut done, each);
-    }
-
     /// Maps each number through `of` and appends the results to `out`.
     #[inline]
     fn extend<T>(&self, out: &mut Vec<T>, mut of: impl FnMut(u64) -> T) {
+        fn numbers<const N: usize>(bytes: &[u8]) -> impl Iterator<Item = u64> {
+            bytes.as_chunks::<N>().0.iter().map(|number| {
+                let mut wide = [0; 8];
+                wide[..N].copy_from_slice(number);
+                u64::from_le_bytes(wide)
+            })
+        }
         match self.width {
             0 => out.extend((0..self.count).map(|_| of(0))),
-            1 => out.extend(self.bytes.iter().map(|byte| of(u64::from(*byte)))),
-            2 => {
-                let (numbers, _) = self.bytes.as_chunks::<2>();
-                out.extend(
-                    numbers
-                        .iter()
-                        .map(|n| of(u64::from(u16::from_le_bytes(*n)))),
-                );
-            }
-            4 => {
-                let (numbers, _) = self.bytes.as_chunks::<4>();
-                out.extend(
-                    numbers
-                        .iter()
-                        .map(|n| of(u64::from(u32::from_le_bytes(*n)))),
-                );
-            }
-            _ => {
-                let (numbers, _) = self.bytes.as_chunks::<8>();
-                out.extend(numbers.iter().map(|n| of(u64::from_le_bytes(*n))));
-            }
+            1 => out.extend(numbers::<1>(self.bytes).map(of)),
+            2 => out.extend(numbers::<2>(self.bytes).map(of)),
+            4 => out.extend(numbers::<4>(self.bytes).map(of)),
+            _ => out.extend(numbers::<8>(self.bytes).map(of)),
         }
     }
 }

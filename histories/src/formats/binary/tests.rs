@@ -1,4 +1,4 @@
-//! Checks that reading on one thread and on two gives the same history or error.
+//! Reads histories whose chunks end anywhere, and are cut or damaged anywhere.
 
 use super::*;
 use crate::chance::Chance;
@@ -99,18 +99,11 @@ fn in_chunks(history: &History, ends: &[usize]) -> Vec<u8> {
     bytes
 }
 
-/// Reads on one thread and on two, asserts that the results agree, and returns one of them.
-#[track_caller]
-fn read_both_ways(bytes: &[u8]) -> Result<History, String> {
-    let [one, two] = [false, true]
-        .map(|two| read_with(bytes, bytes.len() as u64, two).map_err(|error| error.to_string()));
-    assert_eq!(one, two);
-    let torn = |history: &Result<History, String>| history.as_ref().is_ok_and(|it| it.torn);
-    assert_eq!(torn(&one), torn(&two));
-    two
+fn read_all(bytes: &[u8]) -> Result<History, String> {
+    read(bytes, bytes.len() as u64).map_err(|error| error.to_string())
 }
 
-/// Chunk boundaries do not affect the events read, on one thread or two.
+/// Chunk boundaries do not affect the events read.
 #[test]
 fn chunks_may_end_anywhere() {
     for seed in 0..60 {
@@ -119,7 +112,7 @@ fn chunks_may_end_anywhere() {
         let history = history(events, keyed, &mut rng);
         let ends: Vec<usize> = (0..events).filter(|_| rng.under(4) == 0).collect();
         for ends in [vec![], ends, (0..events).collect()] {
-            let read = read_both_ways(&in_chunks(&history, &ends)).expect("a valid native history");
+            let read = read_all(&in_chunks(&history, &ends)).expect("a valid native history");
             assert_eq!(read.events, history.events, "{ends:?}");
             assert!(!read.torn);
         }
@@ -140,7 +133,7 @@ fn torn_at_every_byte() {
     }
     assert_eq!(whole.len(), 1 + ends.len() + 1, "a header and the chunks");
     for cut in 1..=bytes.len() {
-        let read = read_both_ways(&bytes[..cut]).expect("a torn tail is not an error");
+        let read = read_all(&bytes[..cut]).expect("a torn tail is not an error");
         let chunks = whole.iter().filter(|end| **end <= cut).count();
         let events = match chunks {
             0 | 1 => 0,
@@ -152,8 +145,7 @@ fn torn_at_every_byte() {
     }
 }
 
-/// Corrupts every byte in several ways. Both readers must report the same error. With the checksums
-/// recomputed, they must still agree.
+/// Corrupts every byte in several ways. That is an error, and no panic with the checksums recomputed.
 #[test]
 #[ignore = "slow, in CI"]
 fn damaged_at_every_byte() {
@@ -164,9 +156,9 @@ fn damaged_at_every_byte() {
         for change in [0x01, 0x80, 0xff] {
             let mut bytes = bytes.clone();
             bytes[at] ^= change;
-            assert!(read_both_ways(&bytes).is_err(), "{at}");
+            assert!(read_all(&bytes).is_err(), "{at}");
             repair(&mut bytes);
-            match read_both_ways(&bytes) {
+            match read_all(&bytes) {
                 Ok(_) => read += 1,
                 Err(_) => refused += 1,
             }
@@ -175,7 +167,7 @@ fn damaged_at_every_byte() {
     assert!(refused > 100 && read > 100, "{refused} {read}");
 }
 
-/// The first of two bad chunks is reported, whichever thread finds it. One chunk has an invalid
+/// The first of two bad chunks is reported. One chunk has an invalid
 /// event type and the other an invalid name. Both orders are tested.
 #[test]
 fn the_first_invalid_chunk_is_reported() {
@@ -195,7 +187,7 @@ fn the_first_invalid_chunk_is_reported() {
         for payload in payloads {
             write_frame(CHUNK_FRAME, 0, 1, payload, &mut bytes).unwrap();
         }
-        let error = read_both_ways(&bytes).expect_err("one is wrong");
+        let error = read_all(&bytes).expect_err("one is wrong");
         error[..error.find(", found").unwrap_or(error.len())].to_owned()
     };
     let (bad_kind, bad_name) = (payload(9, 0), payload(0, 7));

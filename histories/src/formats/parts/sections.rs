@@ -39,7 +39,11 @@ impl Sections {
             .map_err(unreadable)?;
         let section = match self.encoding {
             Encoding::Jsonl => self.read_lines(start)?,
-            Encoding::Binary => binary::read_section(&mut self.file, start, self.section_bytes)?,
+            Encoding::Binary => binary::read_section(
+                &mut self.file,
+                start,
+                self.section_bytes..=self.section_bytes,
+            )?,
         };
         start.offset = self.file.stream_position().map_err(unreadable)?;
         start.events += section.events.len();
