@@ -92,7 +92,7 @@ fn an_option_applies_or_is_an_error() {
         (&record, "--model register --field time=client", 2, "only events"),
         (&log, "--check set --nil-reads any", 2, "--nil-reads"),
         (&log, "--raft-trace --initial 0", 2, "--initial"),
-        (&log, "--model register --op write=read", 1, "INVALID"),
+        (&log, "--model kv --op write=append", 0, "append: 1"),
         (&refused, "--model cas-register --failed-cas observed", 1, "INVALID"),
         (&events("write value=1 >; cas value=[1,2] > swapped=false"), "--model cas-register --failed-cas no-effect", 0, "VALID"),
     ]);

@@ -201,9 +201,11 @@ fn is_jepsens(history: &History, format: Format) -> bool {
         !history.events.nemesis.is_empty(),
         !matches!(history.events.naming, Naming::Lines),
     );
+    // The test of Kafka is known by its operations.
+    let has = |f| history.events.symbol(f).is_some();
     match format {
         Format::Jsonl | Format::ElleJson => has_nemesis && is_numbered,
-        _ => has_nemesis || is_numbered || history.events.symbol("poll").is_some(),
+        _ => has_nemesis || is_numbered || has("assign") && (has("poll") || has("txn")),
     }
 }
 
