@@ -174,8 +174,8 @@ impl Source<'_> {
             .counterexample
             .as_ref()
             .is_some_and(|it| it.core.len() == 1);
-        if let Some(start) = guesses::initial_values(&history, &choice, &judged.report).first()
-            && is_lone_read
+        if is_lone_read
+            && let Some(start) = guesses::initial_values(&history, &choice, &judged.report).first()
             && let Some((reread, others)) =
                 self.under(&[start], (&inputs, numbers), (&history, &criteria))
             && let Some(other) =
