@@ -30,9 +30,10 @@ const WORDS: [(Weight, &str); 3] = [
         "latency elapsed took rtt trace traceid traceparent span spanid correlation opid requestid \
          reqid attempt attempts retry retries retried tries redirect redirects redirected hops node \
          nodeid server served host hostname addr address endpoint port peer replica leader via seed \
-         test scenario thread pid tid goroutine note remark comment logger caller nemesis|duration \
-         dur time timestamp ts wall mono clock date timezone tz timeout seq seqno seqnum sequence \
-         region zone term bytes size metadata level line func function module header",
+         test scenario thread pid tid goroutine note remark comment logger caller nemesis \
+         coordinator contacted conn connection|duration dur time timestamp ts wall mono clock date \
+         timezone tz timeout seq seqno seqnum sequence region zone term bytes size metadata level \
+         line func function module header",
     ),
     (
         Weight::Remark,
@@ -45,7 +46,7 @@ const WORDS: [(Weight, &str); 3] = [
 /// Words that say nothing of a field's use.
 const FILLERS: &str = "ns us ms s sec secs seconds millis micros nanos unix utc iso at of x n no num \
                        number count total op operation request req response call return start end \
-                       event log raft commit value payload local rel relative";
+                       event log raft commit applied value payload local rel relative";
 
 impl Weight {
     /// A request cannot know how long it will take, so its `duration` is no latency.
