@@ -194,7 +194,8 @@ fn try_case(seed: u64, folder: &Path) -> Result<&'static str, String> {
 fn a_log_is_read_as_it_happened_or_refused_for_what_it_has_lost() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let (mut counts, mut failures) = (BTreeMap::<_, usize>::new(), Vec::new());
-    for seed in seeds(150) {
+    // In the last two, a word that was changed to find a template looked like a time.
+    for seed in seeds(150).chain([716, 2250]) {
         match try_case(seed, folder.path()) {
             Ok(fate) => *counts.entry(fate).or_default() += 1,
             Err(failure) => failures.push(failure),

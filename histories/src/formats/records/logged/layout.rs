@@ -75,7 +75,13 @@ impl Layout {
             )
         };
         let has_word = |at: &usize| {
-            members(sample).nth(*at).map(|it| &it.1) == members(entry).nth(*at).map(|it| &it.1)
+            let words = [sample, entry].map(|it| members(it).nth(*at).map(|it| &it.1));
+            // A time in `t` is never the same again.
+            let is_time = |word: &str| word.len() > 3 && word.starts_with(char::is_numeric);
+            words[0] == words[1]
+                || words
+                    .iter()
+                    .all(|it| it.and_then(Datum::word).is_some_and(is_time))
         };
         sizes(sample) == sizes(entry)
             && self.words.iter().all(has_word)
@@ -169,18 +175,9 @@ impl<'m> Layouts<'m> {
         };
         let clients = places(&|name| self.role(name) == Some(Role::Client));
         let roles = Vec::from_iter(entry.fields.iter().filter_map(|(name, _)| self.role(name)));
-        // A time in `t` is never the same again.
-        let is_time = |at: &usize| {
-            all[*at]
-                .1
-                .word()
-                .is_some_and(|it| it.len() > 3 && it.starts_with(char::is_numeric))
-        };
-        let mut words = places(&names::may_be_type);
-        words.retain(|at| !is_time(at));
         Layout {
             sample: entry.clone(),
-            words,
+            words: places(&names::may_be_type),
             is_operation: has_type || has(Role::Call) && (has(Role::Op) || has(Role::Input)),
             has_own_times: [Role::Time, Role::Call, Role::Return]
                 .iter()
