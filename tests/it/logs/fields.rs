@@ -34,6 +34,8 @@ fn an_unknown_field_of_an_update_stops_the_verdict() {
         (&events("write value=1 duration=5 >; read > value=null"), REGISTER, 2, "ROLE=duration"),
         (&events("write value=1 > duration=5; read > value=null"), REGISTER, 1, "INVALID"),
         (&events("write value=1 > written=false; read > value=null"), REGISTER, 2, "written"),
+        (&events("write value=1 was=2 > swapped=false; write value=2 was=2 > swapped=false; read > value=null"), REGISTER, 2, "ROLE=swapped"),
+        (&events("write value=1 > swapped=false; read > value=null swapped=false"), REGISTER, 1, "INVALID"),
         (&all("cluster=blue"), KV, 0, "VALID"),
         (&lost("latency_ms"), KV, 0, "VALID"),
         (&lost("traceId"), KV, 0, "VALID"),
@@ -55,6 +57,7 @@ fn conditions_are_checked() {
         (&after("op=put key=a value=2 if_absent=false; op=get key=a value=2"), KV, 0, "VALID"),
         (&after("op=put key=a value=2; op=delete key=a expected=1 swapped=true"), KV, 1, "INVALID"),
         (&after("op=cas key=a from=1 to=null swapped=true; op=cas key=a from=null to=2 swapped=true"), KV, 0, "VALID"),
+        (&records("op=put key=a value=2 expected=1 swapped=true"), "--model kv --initial 1", 0, "VALID"),
         (&after("op=put key=a value=2 if_match=abc swapped=true"), KV, 2, "tag"),
     ]);
 }

@@ -35,13 +35,21 @@ pub(super) struct Facts {
 }
 
 /// The unused fields so far, by the numbers of their columns.
+#[derive(Default)]
 pub(super) struct Ledger {
     usages: Vec<Usage>,
     /// The successful updates and queries.
     totals: [usize; 2],
     /// How many operations of each name count as successes without saying so.
     unconfirmed: FxHashMap<Symbol, usize>,
+    /// The first plain update that says that it did not swap, with the column. That is only Go's zero
+    /// value if queries or conditional writes have the flag too.
+    unswapped: Option<(Update, usize)>,
+    is_flag_shared: bool,
 }
+
+/// An update's place and name, with the role that found no use in it.
+type Update = (Place, Symbol, Option<Role>);
 
 #[derive(Clone, Default)]
 struct Usage {
@@ -55,8 +63,8 @@ struct Usage {
     /// Whether a completion has another value at its path.
     changes: bool,
     bond: Bond,
-    /// The first update whose effect it may change, with the role that found no use.
-    update: Option<(Place, Symbol, Option<Role>)>,
+    /// The first update whose effect it may change.
+    update: Option<Update>,
     /// The operations that it may disqualify.
     doubted: Vec<u64>,
     /// The unconfirmed successes without a result that have it, and whether it looks like an error.
@@ -83,8 +91,7 @@ impl Ledger {
     pub(crate) fn new(columns: usize) -> Self {
         Ledger {
             usages: vec![Usage::default(); columns],
-            totals: [0; 2],
-            unconfirmed: FxHashMap::default(),
+            ..Ledger::default()
         }
     }
 
@@ -100,6 +107,12 @@ impl Ledger {
         self.totals[usize::from(facts.is_query)] += usize::from(is_ok);
         if facts.is_unconfirmed {
             *self.unconfirmed.entry(entry.f).or_default() += 1;
+        }
+        if let Some(flag) = record.first(Role::Swapped).filter(|_| is_ok) {
+            self.is_flag_shared |= facts.is_query || events.symbol_name(entry.f).starts_with("cas");
+            let update = ((entry.file, entry.line), entry.f, Some(Role::Swapped));
+            let refusal = (flag.value == Packed::FALSE).then_some((update, flag.column.number));
+            self.unswapped = self.unswapped.or(refusal);
         }
         let unused = record.unused().map(|(role, field)| (Some(role), field));
         for (role, field) in unused.chain(record.others.iter().map(|field| (None, *field))) {
@@ -210,6 +223,8 @@ impl Ledger {
         let open = self
             .relevant(columns)
             .filter_map(|(column, usage)| Some((usage.update?, column)));
+        let unswapped = self.unswapped.filter(|_| !self.is_flag_shared);
+        let open = open.chain(unswapped.map(|(update, column)| (update, &columns[column])));
         let ((place, f, role), column) = open.min_by_key(|((place, ..), _)| *place)?;
         let (f, path, word) = (
             events.symbol_name(f),

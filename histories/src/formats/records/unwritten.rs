@@ -9,6 +9,7 @@ use super::outcomes::{is_like_status, word_of};
 use super::timeline::{Entry, Place, Timeline};
 use crate::events::Packed;
 use crate::tuples::QUERIES;
+use crate::value::Value;
 
 const IF_A_VALUE: &str = "--field result=NAME if it is a value as it stands";
 
@@ -56,10 +57,15 @@ pub(super) fn result(timeline: &Timeline, is_table: bool) -> Option<(Place, Stri
 }
 
 /// Returns the first of these conditional writes that succeeded although nothing wrote what it expects.
-pub(super) fn condition(timeline: &Timeline, numbers: &[usize]) -> Option<(Place, String)> {
+pub(super) fn condition(
+    timeline: &Timeline,
+    numbers: &[usize],
+    initial: Option<&Value>,
+) -> Option<(Place, String)> {
     let (events, entries) = (&timeline.events, &timeline.entries);
-    let written =
-        LazyCell::new(|| FxHashSet::from_iter(entries.iter().map(|it| stored(timeline, it))));
+    let initial = initial.and_then(|value| events.find(value));
+    let values = entries.iter().map(|it| stored(timeline, it)).chain(initial);
+    let written = LazyCell::new(|| FxHashSet::from_iter(values));
     numbers.iter().find_map(|number| {
         let entry = &entries[*number];
         let expected = events.list(entry.input)?.get(0)?;

@@ -43,7 +43,9 @@ impl<'m> Table<'m> {
                     .is_none()
                     .then(|| unwritten::result(&timeline, is_table))?
             })
-            .or_else(|| unwritten::condition(&timeline, &found.inferred))
+            .or_else(|| {
+                unwritten::condition(&timeline, &found.inferred, found.calls.initial.as_ref())
+            })
             .or_else(|| found.successes.doubt(&timeline.events));
         if let Some((place, what)) = doubt {
             return Err((Some(place), what));
