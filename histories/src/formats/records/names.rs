@@ -1,6 +1,7 @@
 //! The usual names of the fields of records and events. Case and punctuation do not count.
 
 use super::outcomes;
+use super::weights::Weight;
 use crate::kafka::{REBALANCE_LOG, SEEK_TO_BEGINNING};
 use crate::value::Value;
 
@@ -307,6 +308,12 @@ pub(super) fn known(name: &str, scope: Scope) -> Known {
             },
         );
     }
+    // `fail_if_exists` tells no outcome, but `precondition_failed` does.
+    let is_condition = || Weight::of(name) == Weight::Bearing;
+    let of_outcome = |word: &str| {
+        let is_answer = || outcomes::is_word(word) && !outcomes::is_bad_news(word);
+        of_outcome(word).filter(|_| !is_condition() || is_answer())
+    };
     let name = String::from_iter(plain(name));
     let role = role_of(&name, scope);
     if role.is_none() && scope == Scope::Top {
