@@ -37,6 +37,7 @@ fn an_unknown_field_of_an_update_stops_the_verdict() {
         (&events("write value=1 was=2 > swapped=false; write value=2 was=2 > swapped=false; read > value=null"), REGISTER, 2, "ROLE=swapped"),
         (&events("write value=1 > swapped=false; read > value=null swapped=false"), REGISTER, 1, "INVALID"),
         (&events("write value=1 >; write value=2 fail_if_exists=true >"), REGISTER, 2, "ROLE=fail_if_exists"),
+        (&events("write value=1 >; write value=2 max_age=1 > type=info; read > value=null"), REGISTER, 2, "ROLE=max_age"),
         (&all("cluster=blue"), KV, 0, "VALID"),
         (&lost("latency_ms"), KV, 0, "VALID"),
         (&lost("traceId"), KV, 0, "VALID"),

@@ -8,7 +8,7 @@ use basics::shell_word;
 use rustc_hash::FxHashMap;
 
 use super::columns::{Column, Side};
-use super::names::Role;
+use super::names::{Role, Scope};
 use super::origin::Guess;
 use super::outcomes::{hints_at_failure, is_bad_news};
 use super::record::{Field, Record};
@@ -297,9 +297,10 @@ impl Usage {
         let is_lock = || matches!(events.symbol_name(entry.f), "acquire" | "release");
         let may_decide = is_open
             && (!field.is_answer() || role.is_some() || value.as_bool().is_some() || is_lock());
+        let is_prose = text.is_some() && (column.side, column.scope) == (Side::Record, Scope::Top);
         match facts.is_query {
-            // An unknown outcome may come with any explanation.
-            _ if !is_ok && column.weight < Weight::Bearing => {}
+            // A record may explain its unknown outcome in any words.
+            _ if !is_ok && is_prose && column.weight < Weight::Bearing => {}
             false if may_decide => drop(self.update.get_or_insert((
                 (entry.file, entry.line),
                 entry.f,
