@@ -38,6 +38,8 @@ fn an_unknown_field_of_an_update_stops_the_verdict() {
         (&events("write value=1 > swapped=false; read > value=null swapped=false"), REGISTER, 1, "INVALID"),
         (&events("write value=1 >; write value=2 fail_if_exists=true >"), REGISTER, 2, "ROLE=fail_if_exists"),
         (&events("write value=1 >; write value=2 max_age=1 > type=info; read > value=null"), REGISTER, 2, "ROLE=max_age"),
+        (&events("write value=1 life=5 >; write value=2 life=5 >; read > value=null"), REGISTER, 2, "ROLE=life"),
+        (&events("write value=1 acks=all >; write value=2 acks=all >; read > value=null"), REGISTER, 1, "INVALID"),
         (&all("cluster=blue"), KV, 0, "VALID"),
         (&lost("latency_ms"), KV, 0, "VALID"),
         (&lost("traceId"), KV, 0, "VALID"),

@@ -158,6 +158,8 @@ impl Ledger {
         let is_bound = usage.bond.is_shared && !usage.bond.is_broken;
         match updates == self.totals[0] {
             true if queries > 0 => !usage.varies || is_bound,
+            // One number in all updates, and in no query, may be their lifetime.
+            true if self.totals[1] > 0 && usage.first.and_then(Packed::as_int) > Some(0) => false,
             true => !usage.varies && !is_bearing && updates > 1,
             false => {
                 !usage.varies
