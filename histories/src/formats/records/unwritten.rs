@@ -87,5 +87,14 @@ fn stored(timeline: &Timeline, entry: &Entry) -> Packed {
         .events
         .list(entry.input)
         .and_then(|pair| pair.get(1));
-    new_value.unwrap_or(entry.input)
+    let events = &timeline.events;
+    let is_leased = events.symbol_name(entry.f) == "put-leased";
+    let leased = || {
+        events.find(
+            events
+                .value_of(is_leased.then_some(entry.input)?)
+                .get("value")?,
+        )
+    };
+    new_value.or_else(leased).unwrap_or(entry.input)
 }

@@ -38,7 +38,7 @@ const WORDS: [(Weight, &str); 3] = [
     (
         Weight::Remark,
         "run phase round step iteration msg message detail details reason why cause description debug \
-         http meta context ctx label labels worker client process|id uuid uid index idx name tag file \
+         http meta context ctx label labels|worker client process id uuid uid index idx name tag file \
          source src target url path",
     ),
 ];
