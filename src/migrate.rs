@@ -62,6 +62,10 @@ pub(crate) fn campaign(summary: &mut Summary, written: SystemTime) {
             problem.faults = shared.unwrap_or_default();
         }
     }
+    // The first releases called a campaign valid while it ran.
+    if summary.unfinished && summary.verdict == Verdict::Valid {
+        summary.conclude();
+    }
 }
 
 /// Returns the problems of a campaign that has inherited failures instead.

@@ -1,6 +1,8 @@
 //! Renders a verdict as text, JSON or HTML. Each report is a pure function of the run
 //! folder's contents.
 
+pub(crate) mod campaign;
+pub(crate) mod catalog;
 pub(crate) mod colour;
 pub(crate) mod context;
 pub(crate) mod diagnosis;

@@ -27,6 +27,6 @@ pub(crate) mod run_summary;
 pub(crate) mod runner;
 pub(crate) mod shrink;
 pub(crate) mod signature;
-mod stage;
+pub(crate) mod stage;
 pub(crate) mod trials;
 pub(crate) mod zoo;

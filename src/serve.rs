@@ -10,9 +10,10 @@ use std::io::{self, Read, Write};
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::pin::pin;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
+use futures_util::{Stream, StreamExt, stream};
 use http_body_util::StreamBody;
 use hyper::body::{Bytes, Frame};
 use hyper::header::{
@@ -27,8 +28,10 @@ use percent_encoding::percent_decode_str;
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 
 use crate::peer::is_own_user;
-use crate::report::html::POLICY;
+use crate::report::catalog::{Cache, Catalog, Stamp};
+use crate::report::html::{POLICY, href};
 use crate::store::Withheld;
+use nights::Night;
 use visitors::Visitor;
 
 const CHUNK_BYTES: u64 = 64 << 10;
@@ -41,7 +44,45 @@ const ARCHIVES_MAX: usize = 8;
 const HTML: &str = "text/html; charset=utf-8";
 const TEXT: &str = "text/plain; charset=utf-8";
 
+/// The SHA-256 of the script in the reports of each release since 0.1.1.
+const RELEASED_SCRIPTS: [&str; 4] = [
+    "ty7jbUFoADGEoac1bAHYxpvHNfDmJnEdEAS7s/C1LmQ=",
+    "ZxI939inaPsZvXVb9+JZhaO9oOXzxexjlYU/QUwteDA=",
+    "R9Vi4sT4zS3Y7SQSgApKCsCMhRgVBrDCPNJOS2IMJcI=",
+    "d/GQ4wVqmZMzcDHRDMs213CGJn6fE21lX5Bp9GqhPqc=",
+];
+/// Nodes write into the store, so only the scripts of our own reports may run.
+static STORE_POLICY: LazyLock<String> = LazyLock::new(|| {
+    POLICY.clone() + &String::from_iter(RELEASED_SCRIPTS.map(|hash| format!(" 'sha256-{hash}'")))
+});
+
 type Content = Box<dyn Read + Send>;
+
+/// What all requests share.
+struct Store {
+    root: PathBuf,
+    catalog: Catalog,
+    nights: Cache<Vec<PathBuf>, Vec<Stamp>, Option<Arc<Night>>>,
+    archives: Arc<Semaphore>,
+}
+
+impl Store {
+    fn url(&self, path: &Path) -> String {
+        format!("/{}", href(path.strip_prefix(&self.root).unwrap_or(path)))
+    }
+
+    /// Returns whether a run is under way in, below or around a folder.
+    fn is_changing(&self, folder: &Path) -> bool {
+        let around = folder
+            .ancestors()
+            .take_while(|it| it.starts_with(&self.root));
+        let runs = around
+            .filter_map(|it| self.catalog.entry(it))
+            .filter(|it| it.campaign.is_none());
+        runs.chain(self.catalog.below(folder))
+            .any(|it| it.stamp.is_running)
+    }
+}
 
 /// Serves the store until the process ends, to our own user and to those who have the token.
 ///
@@ -57,7 +98,13 @@ fn serve_within(
     token: &str,
     stall_limit: Duration,
 ) -> io::Result<Infallible> {
-    let store = store.canonicalize()?;
+    let root = store.canonicalize()?;
+    let store = Arc::new(Store {
+        catalog: Catalog::within(&root),
+        nights: Cache::default(),
+        archives: Arc::new(Semaphore::new(ARCHIVES_MAX)),
+        root,
+    });
     let port = listener.local_addr()?.port();
     listener.set_nonblocking(true)?;
     let runtime = tokio::runtime::Builder::new_current_thread()
@@ -65,8 +112,7 @@ fn serve_within(
         .build()?;
     runtime.block_on(async {
         let listener = tokio::net::TcpListener::from_std(listener)?;
-        let [connections, archives] =
-            [CONNECTIONS_MAX, ARCHIVES_MAX].map(|it| Arc::new(Semaphore::new(it)));
+        let connections = Arc::new(Semaphore::new(CONNECTIONS_MAX));
         loop {
             let place = connections.clone().acquire_owned().await;
             let Ok((stream, peer)) = listener.accept().await else {
@@ -74,23 +120,24 @@ fn serve_within(
                 tokio::time::sleep(Duration::from_millis(100)).await;
                 continue;
             };
-            let visitor = Visitor {
+            let visitor = Arc::new(Visitor {
                 is_owner: stream.local_addr().is_ok_and(|own| is_own_user(peer, own)),
                 token: token.to_owned(),
                 cookie: format!("whitewater-{port}"),
-            };
+            });
             let progress = Arc::new(Notify::new());
-            let (store, archives, sent) = (store.clone(), archives.clone(), progress.clone());
+            let (store, sent) = (store.clone(), progress.clone());
             let service = service_fn(move |request| {
-                let sent = sent.clone();
-                let mut response = answer(&store, &visitor, &archives, &request).map(|content| {
-                    let chunks = chunks(content).inspect(move |_| sent.notify_one());
-                    StreamBody::new(futures_util::stream::iter(chunks))
-                });
-                if let Some(Ok(cookie)) = visitor.welcome(&request).map(HeaderValue::try_from) {
-                    response.headers_mut().insert(SET_COOKIE, cookie);
-                }
-                std::future::ready(Ok::<_, Infallible>(response))
+                let (store, visitor, sent) = (store.clone(), visitor.clone(), sent.clone());
+                // Reading the store blocks, and no other request may wait for that.
+                tokio::task::spawn_blocking(move || {
+                    let mut response = answer(&store, &visitor, &request);
+                    if let Some(Ok(cookie)) = visitor.welcome(&request).map(HeaderValue::try_from) {
+                        response.headers_mut().insert(SET_COOKIE, cookie);
+                    }
+                    response
+                        .map(|it| StreamBody::new(chunks(it).inspect(move |_| sent.notify_one())))
+                })
             });
             let connection = http1::Builder::new()
                 .timer(TokioTimer::new())
@@ -110,12 +157,7 @@ fn serve_within(
     })
 }
 
-fn answer<B>(
-    store: &Path,
-    visitor: &Visitor,
-    archives: &Arc<Semaphore>,
-    request: &Request<B>,
-) -> Response<Content> {
+fn answer<B>(store: &Store, visitor: &Visitor, request: &Request<B>) -> Response<Content> {
     let refuse = |status, why: &'static str| response(status, TEXT, Box::new(why.as_bytes()));
     if ![Method::GET, Method::HEAD].contains(request.method()) {
         return refuse(StatusCode::METHOD_NOT_ALLOWED, "the store is read-only\n");
@@ -124,9 +166,16 @@ fn answer<B>(
         return refuse(StatusCode::FORBIDDEN, why);
     }
     let query = request.uri().query().unwrap_or("");
-    let opened = match locate(store, request.uri().path()) {
+    let opened = match locate(&store.root, request.uri().path()) {
         Some(path) if path.is_dir() && query.split('&').any(|it| it == "archive") => {
-            let place = archives.clone().try_acquire_owned().ok();
+            // Its files would change while they are packed.
+            if store.is_changing(&path) {
+                return refuse(
+                    StatusCode::CONFLICT,
+                    "a run is under way here: try again when it has ended\n",
+                );
+            }
+            let place = store.archives.clone().try_acquire_owned().ok();
             match place.and_then(|place| archive(&path, place).ok()) {
                 Some(content) => Some(("application/x-tar", content)),
                 None => {
@@ -148,22 +197,30 @@ fn answer<B>(
 /// Resolves a URL path, following symlinks. Returns `None` unless every step is inside the store:
 /// a way out and back in would show which folders exist on it.
 fn locate(store: &Path, url_path: &str) -> Option<PathBuf> {
-    let decoded = percent_decode_str(url_path).decode_utf8().ok()?;
+    let decoded = Vec::from_iter(percent_decode_str(url_path));
     // A drive or a share would replace the store, and resolving a share connects to its host.
-    if cfg!(windows) && decoded.contains(['\\', ':']) {
+    if cfg!(windows) && decoded.iter().any(|byte| b"\\:".contains(byte)) {
         return None;
     }
-    let mut steps = decoded.split('/').filter(|it| !it.is_empty());
+    let mut steps = decoded
+        .split(|byte| *byte == b'/')
+        .filter(|it| !it.is_empty());
     let path = steps.try_fold(store.to_owned(), |path, step| {
-        path.join(step)
-            .canonicalize()
-            .ok()
-            .filter(|it| it.starts_with(store))
+        let next = match str::from_utf8(step) {
+            Ok(name) => path.join(name),
+            Err(_) => path
+                .read_dir()
+                .ok()?
+                .flatten()
+                .find(|it| it.file_name().as_encoded_bytes() == step)?
+                .path(),
+        };
+        next.canonicalize().ok().filter(|it| it.starts_with(store))
     })?;
     (path.is_dir() || path.is_file()).then_some(path)
 }
 
-fn open(store: &Path, path: &Path, query: &str) -> io::Result<(&'static str, Content)> {
+fn open(store: &Store, path: &Path, query: &str) -> io::Result<(&'static str, Content)> {
     if path.is_dir() {
         return Ok((
             HTML,
@@ -220,8 +277,7 @@ fn response(status: StatusCode, kind: &'static str, content: Content) -> Respons
     *response.status_mut() = status;
     for (name, value) in [
         (CONTENT_TYPE, kind),
-        // Nodes write into the store, so only the report's own script may run.
-        (CONTENT_SECURITY_POLICY, POLICY.as_str()),
+        (CONTENT_SECURITY_POLICY, STORE_POLICY.as_str()),
         (X_CONTENT_TYPE_OPTIONS, "nosniff"),
         // Another page in the owner's browser may embed no file, and learn no token.
         (
@@ -238,13 +294,14 @@ fn response(status: StatusCode, kind: &'static str, content: Content) -> Respons
 }
 
 /// Streams content in chunks, because a history may be larger than memory.
-fn chunks(mut content: Content) -> impl Iterator<Item = io::Result<Frame<Bytes>>> {
-    std::iter::from_fn(move || {
+fn chunks(content: Content) -> impl Stream<Item = io::Result<Frame<Bytes>>> {
+    let read = |mut content: Content| {
         let mut chunk = Vec::new();
-        match content.by_ref().take(CHUNK_BYTES).read_to_end(&mut chunk) {
-            Ok(0) => None,
-            read => Some(read.map(|_| Frame::data(chunk.into()))),
-        }
+        let count = content.by_ref().take(CHUNK_BYTES).read_to_end(&mut chunk)?;
+        Ok((count > 0).then(|| (Frame::data(chunk.into()), content)))
+    };
+    stream::try_unfold(content, move |content| async move {
+        tokio::task::spawn_blocking(move || read(content)).await?
     })
 }
 

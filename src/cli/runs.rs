@@ -9,9 +9,9 @@ use clap::Args;
 use super::print;
 use crate::exit::Exit;
 use crate::options::StoreArgs;
+use crate::report::catalog::{self, Catalog, FIELDS};
 use crate::report::progress::say;
 use crate::store::RunFolder;
-use crate::store::catalog::{self, Entry, FIELDS};
 use crate::terminal::{one_line, shortened, width};
 
 /// The options of `runs`.
@@ -54,7 +54,8 @@ pub(crate) struct RunFilter {
 /// Lists the stored runs, newest first.
 pub(crate) fn runs(args: &RunsArgs) -> Result<Exit> {
     let store = &args.store.store;
-    let folders = RunFolder::list(store).map_err(Error::usage)?;
+    // It says why a store cannot be read.
+    RunFolder::list(store).map_err(Error::usage)?;
     let RunFilter {
         verdict,
         cause,
@@ -75,16 +76,7 @@ pub(crate) fn runs(args: &RunsArgs) -> Result<Exit> {
         .iter()
         .filter_map(|(name, value)| Some((*name, value.as_deref()?)))
         .collect();
-    let read = |folder: &RunFolder| {
-        Some(Entry {
-            path: store.join(folder.path().file_name()?),
-            ..Entry::read(&folder.path().canonicalize().ok()?)?
-        })
-    };
-    let linked = folders.iter().filter(|it| it.path().is_symlink());
-    // With a slash at its end, a store that is a link counts as its target.
-    let mut stored = catalog::below(&store.join(""));
-    stored.extend(linked.filter_map(read));
+    let stored = Catalog::default().below(store);
     let is_empty = stored.is_empty();
     let names = stored.iter().flat_map(|entry| entry.names("cause"));
     let causes = BTreeSet::from_iter(names.filter(|name| *name != "-"));

@@ -3,17 +3,15 @@
 use std::io::{IsTerminal, stdout};
 use std::path::Path;
 
-use checkers::Verdict;
-
 use super::{print, remark};
 use crate::exit::Exit;
 use crate::options::OutputArgs;
+use crate::report::campaign::{View, markdown, save, text};
 use crate::report::json;
 use crate::report::progress::{annotate, extent};
 use crate::report::screen::Extent;
 use crate::search::campaign::Summary;
 use crate::search::campaign::options::SummaryArgs;
-use crate::search::campaign::report;
 use crate::search::nightly;
 use crate::search::nightly::reports::Reports;
 
@@ -25,16 +23,16 @@ pub(crate) fn publish(
     args: &SummaryArgs,
     output: &OutputArgs,
 ) -> Exit {
-    let mut complaints = report::save(summary, folder);
-    complaints.extend(reports.write(summary));
+    let (stored, mut complaints) = save(summary, folder, false);
+    complaints.extend(reports.write(&stored));
     print(&match output.json {
         true => json::to_text(summary) + "\n",
-        false => text(summary, folder, reports),
+        false => shown(summary, folder, reports),
     });
     // For shards, the merge annotates.
     if summary.shard.is_none() && std::env::var_os("GITHUB_ACTIONS").is_some_and(|it| it == "true")
     {
-        report::annotations(summary)
+        markdown::annotations(&stored)
             .iter()
             .for_each(|it| annotate(it));
     }
@@ -50,17 +48,18 @@ pub(crate) fn publish(
     }
 }
 
-fn text(summary: &Summary, folder: &Path, reports: &Reports) -> String {
+fn shown(summary: &Summary, folder: &Path, reports: &Reports) -> String {
     let paths = format!(
         "report:   {}\nevidence: {}\njunit:    {}\n",
         folder.join("report.html").display(),
         folder.display(),
         String::from_iter(reports.junit.iter().map(ToString::to_string))
     );
-    if summary.verdict != Verdict::Invalid || extent() == Extent::Whole {
-        return report::render(summary) + &paths;
+    let view = View::outside(summary, folder);
+    if extent() == Extent::Whole {
+        return text::render(&view) + &paths;
     }
     // Scripts may read the columns of this table.
-    let table = (!stdout().is_terminal()).then(|| report::run_table(summary, Extent::Screen));
-    table.unwrap_or_default() + &report::ending(summary, folder, paths)
+    let table = (!stdout().is_terminal()).then(|| text::run_table(&view, Extent::Screen));
+    table.unwrap_or_default() + &text::ending(&view, &paths)
 }

@@ -68,7 +68,7 @@ impl Accepted {
         }
     }
 
-    /// Returns the narrowest entry that accepts a failure, if one can.
+    /// Returns an entry that accepts a failure, if one can.
     pub(crate) fn of(found: &Fingerprint, reason: &str) -> Option<Self> {
         let is_invariant = found.symptom.kind == SymptomKind::BrokenInvariant;
         let entry = Accepted {

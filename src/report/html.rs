@@ -21,7 +21,7 @@ use checkers::Verdict;
 use checkers::results::{Counterexample, Report};
 use histories::{History, Operation, Outcome};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode};
 
 use super::diagnosis;
 use super::lamport::Diagram;
@@ -70,10 +70,15 @@ pub(crate) fn document(title: &str, head: &Markup, body: &Markup) -> String {
 /// Returns a path as the target of a link.
 pub(crate) fn href(path: &Path) -> String {
     const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'.');
-    let path = path
-        .to_string_lossy()
-        .replace(std::path::MAIN_SEPARATOR, "/");
-    utf8_percent_encode(&path, ESCAPED).to_string()
+    let bytes = path.as_os_str().as_encoded_bytes().iter();
+    let bytes = bytes.map(|byte| {
+        if std::path::is_separator(char::from(*byte)) {
+            b'/'
+        } else {
+            *byte
+        }
+    });
+    percent_encode(&Vec::from_iter(bytes), ESCAPED).to_string()
 }
 
 /// Returns a verdict or another status as a coloured word.

@@ -11,12 +11,9 @@ use super::attempts::{Tries, least_tried};
 use crate::judge::checks::assertions;
 use crate::notes::inside::{Assertions, FailpointNames};
 use crate::notes::{Note, Noted};
-use crate::units::{amount, listed};
 
 /// The most assertions, and the most failpoints, that are counted.
 const COUNTED_MAX: usize = 10_000;
-/// How many of each the summary names. `campaign.json` has all.
-const NAMED_MAX: usize = 40;
 /// How many failpoints a run is given.
 const DUE_MAX: usize = 32;
 /// After this many turns a failpoint has met crashes and sleeps under several kinds of work.
@@ -95,31 +92,7 @@ impl Instrumentation {
         due.into_iter().take(DUE_MAX).collect()
     }
 
-    /// Says how much was reached, and names the rest.
-    pub(super) fn lines(&self) -> Vec<String> {
-        let unreached = self.assertions.iter().filter(|it| *it.1 == 0);
-        let unreached = Vec::from_iter(unreached.map(|it| format!("\"{}\"", it.0)));
-        let silent = self.failpoints.iter().filter(|it| it.1.fired == 0);
-        let silent = Vec::from_iter(
-            silent.map(|(name, it)| format!("{name} ({})", amount(it.missed, "attempt"))),
-        );
-        let rows = [
-            ("assertions", "reached", self.assertions.len(), unreached),
-            ("failpoints", "fired", self.failpoints.len(), silent),
-        ];
-        let mut lines = Vec::new();
-        for (what, done, all, left) in rows.into_iter().filter(|it| it.2 > 0) {
-            lines.push(format!("{what} {done}: {} of {all}", all - left.len()));
-            lines.extend(
-                (!left.is_empty())
-                    .then(|| format!("{what} never {done}: {}", listed(&left, NAMED_MAX))),
-            );
-        }
-        lines.extend(self.catalog_caveat());
-        lines
-    }
-
-    pub(super) fn catalog_caveat(&self) -> Option<String> {
+    pub(crate) fn catalog_caveat(&self) -> Option<String> {
         assertions::catalog_caveat(&self.uncataloged)
     }
 }
@@ -141,7 +114,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_failpoint_gets_its_turn_and_those_that_never_fired_are_named() {
+    fn every_failpoint_gets_its_turn_and_the_runs_add_up() {
         let mut all = Instrumentation::default();
         all.failpoints
             .extend(["a", "b", "never"].map(|it| (it.to_owned(), Tries::default())));
@@ -165,14 +138,9 @@ mod tests {
                 .into(),
             });
         }
-        let expected = [
-            "assertions reached: 1 of 2",
-            "assertions never reached: \"no\"",
-            "failpoints fired: 2 of 3",
-            "failpoints never fired: never (2 attempts)",
-            "n1 wrote no assertion catalog, so assertions that never ran are not counted \
-             (see `whitewater docs inside`)",
-        ];
-        assert_eq!(all.lines(), expected);
+        let counts = |name: &str| (all.failpoints[name].fired, all.failpoints[name].missed);
+        assert_eq!(["a", "b", "never"].map(counts), [(1, 0), (1, 0), (0, 2)]);
+        assert_eq!([all.assertions["rare"], all.assertions["no"]], [1, 0]);
+        assert!(all.catalog_caveat().unwrap().starts_with("n1 wrote no"));
     }
 }

@@ -7,15 +7,20 @@ mod sources;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use basics::{Error, Result};
 
-use crate::search::campaign::night::gaps;
-use crate::search::campaign::{PLANS_FOLDER, Part, RUNS_UNLIMITED, SUMMARY_FILE, Summary};
+use crate::search::campaign::budget::Budget;
+use crate::search::campaign::night::{Piece, distinct, gaps};
+use crate::search::campaign::{PLANS_FOLDER, RUNS_UNLIMITED, SUMMARY_FILE, Summary};
 use crate::store::{self, StoreError};
-pub(crate) use evidence::{collect_evidence, copy_run};
+use crate::units::listed;
+pub(crate) use evidence::{collect_evidence, copy_run, readdressed};
 pub(crate) use sources::Sources;
+
+const SHARDS_NAMED_MAX: usize = 4;
 
 /// Joins the campaigns in folders, archives and URLs. Their run folders last as long as the sources.
 pub(crate) fn gather(names: &[String]) -> Result<(Summary, Sources)> {
@@ -86,46 +91,39 @@ pub(crate) fn create_folder(out: &Path, writes_junit: bool) -> Result<PathBuf> {
 
 /// Joins campaigns. Missing and unfinished shards of any night become problems, so the result is
 /// not valid.
-pub(crate) fn join(mut parts: Vec<Summary>) -> Summary {
-    // A campaign may be given twice, e.g. as a folder and as an archive. The longer copy counts.
-    let identity = |it: &Summary| {
-        (
-            it.shard,
-            it.began.clone(),
-            it.seed,
-            it.runs.first().map(|run| run.seed),
-        )
-    };
-    parts.sort_by_key(|it| {
-        (
-            identity(it),
-            it.unfinished,
-            std::cmp::Reverse(it.runs.len()),
-        )
-    });
-    parts.dedup_by_key(|it| identity(it));
-
-    let mut all = Summary::new(
-        parts.first().map_or(0, |it| it.seed),
-        RUNS_UNLIMITED,
-        Vec::new(),
-    );
-    (all.unfinished, all.merged, all.problems) = (false, parts.len() as u64, gaps(&parts));
-    all.parts = parts.iter().map(Part::of).collect();
-    all.undecided_percent = parts
-        .iter()
+pub(crate) fn join(parts: Vec<Summary>) -> Summary {
+    // A campaign may be given twice, e.g. as a folder and as an archive.
+    let parts = parts.into_iter().map(|it| (Piece::of(&it), it)).collect();
+    let mut parts = distinct(parts, |(piece, _)| piece);
+    parts.sort_by_key(|(_, it)| (it.shard, it.began.clone(), it.seed));
+    let seed = parts.first().map_or(0, |(_, it)| it.seed);
+    let mut all = Summary::new(seed, RUNS_UNLIMITED, Vec::new());
+    (all.lacking_shards, all.problems) = gaps(parts.iter().map(|(piece, _)| piece));
+    let summaries = parts.iter().map(|(_, it)| it);
+    all.remarks = remarks(summaries.clone());
+    all.budget = summaries
+        .clone()
+        .filter_map(|it| it.budget)
+        .reduce(Budget::join);
+    all.undecided_percent = summaries
         .map(|it| it.undecided_percent)
         .reduce(f64::min)
         .unwrap_or(0.0);
-    for part in parts {
+    for (piece, mut part) in parts {
+        all.parts.extend(part.all_parts());
+        // An earlier merge may have lacked a shard that has come since.
+        let (_, own_gaps) = gaps([&piece].into_iter().filter(|_| part.merged > 0));
+        part.problems
+            .retain(|it| !own_gaps.contains(it) && !all.problems.contains(it));
+        all.problems.extend(part.problems);
         all.began = all.began.min(part.began);
         all.elapsed_ms = all.elapsed_ms.max(part.elapsed_ms);
+        all.abandoned = all.abandoned.saturating_add(part.abandoned);
         all.jobs = all.jobs.max(part.jobs);
         all.against = all.against.or(part.against);
-        all.problems.extend(part.problems);
+        all.against_began = all.against_began.or(part.against_began);
         all.cells.extend(part.cells);
         all.runs.extend(part.runs);
-        all.remarks.extend(part.remarks);
         all.inherit(part.inherited);
         all.explain_percent = all.explain_percent.max(part.explain_percent);
         for (cell, inside) in &part.inside {
@@ -134,15 +132,22 @@ pub(crate) fn join(mut parts: Vec<Summary>) -> Summary {
         for (cell, states) in part.cluster_states {
             all.cluster_states.entry(cell).or_default().join(states);
         }
+        for (cell, scope) in part.scope {
+            all.scope.entry(cell).or_default().join(scope);
+        }
+        // What another shard has reached goes when the runs are counted.
         for (cell, untried) in part.untried {
-            all.untried
-                .entry(cell)
-                .and_modify(|it| it.intersect(&untried))
-                .or_insert(untried);
+            let own = all.untried.entry(cell).or_default();
+            own.faults.extend(untried.faults);
+            own.scenarios.extend(untried.scenarios);
+            own.allowed_percent = own
+                .allowed_percent
+                .into_iter()
+                .chain(untried.allowed_percent)
+                .min();
         }
     }
-    all.remarks.sort();
-    all.remarks.dedup();
+    (all.unfinished, all.merged) = (false, all.parts.len() as u64);
     all.cells
         .sort_by_key(|it| (it.name.clone(), it.version.clone()));
     all.cells
@@ -150,6 +155,27 @@ pub(crate) fn join(mut parts: Vec<Summary>) -> Summary {
     all.runs.sort_by_key(|run| run.number);
     all.conclude();
     all
+}
+
+/// Lists each remark once. One that does not hold for all shards names those for which it does.
+fn remarks<'a>(parts: impl ExactSizeIterator<Item = &'a Summary>) -> Vec<String> {
+    let (count, mut shards) = (parts.len(), BTreeMap::<_, Vec<_>>::new());
+    for part in parts {
+        for remark in &part.remarks {
+            shards
+                .entry(remark)
+                .or_default()
+                .extend(part.shard.map(String::from));
+        }
+    }
+    let attributed =
+        shards.into_iter().map(
+            |(remark, shards)| match (1..count).contains(&shards.len()) {
+                true => format!("shard {}: {remark}", listed(&shards, SHARDS_NAMED_MAX)),
+                false => remark.clone(),
+            },
+        );
+    attributed.collect()
 }
 
 /// Reads the campaigns to compare with. Returns `None` if there are none, as on the first night.

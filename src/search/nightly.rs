@@ -11,12 +11,12 @@ use basics::{Error, Result};
 use super::campaign::file::{self, Request};
 use super::campaign::folders::{Folder, Retention};
 use super::campaign::options::CampaignArgs;
-use super::campaign::report::save;
 use super::campaign::{Campaign, Cell, Progress, Rules, Shard, Summary, killed};
 use super::{load, merge};
 use crate::interrupt::Interrupt;
 use crate::notice::Notice;
 use crate::plan::format::Plan;
+use crate::report::campaign::save;
 use crate::search::campaign::options::SummaryArgs;
 use crate::search::merge::objects;
 use crate::store::output::Outputs;
@@ -141,13 +141,13 @@ impl Nightly {
         };
         // Saved after each run, so that a kill loses only the runs under way.
         let checkpoint = |summary: &Summary| {
-            for error in save(summary, &folder.path) {
+            let (view, errors) = save(summary, &folder.path, true);
+            for error in errors {
                 tracing::debug!(%error, "failed to save the campaign so far");
             }
-            reports.preview(summary);
+            reports.preview(&view);
         };
         prune(&mut summary, tell);
-        checkpoint(&summary);
         let rules = Rules {
             time_ms: args.total_time,
             fail_fast: args.fail_fast,
@@ -160,7 +160,7 @@ impl Nightly {
             Progress::Notice(plan, notice) if is_alone => tell(Event::Notice(plan, notice)),
             Progress::Notice(..) => {}
             Progress::Studying(what) => tell(Event::Studying(what)),
-            Progress::Replayed(summary) => checkpoint(summary),
+            Progress::Changed(summary) => checkpoint(summary),
             Progress::Ran(summary) => {
                 if summary.runs.last().is_some_and(|run| run.folder.is_some()) {
                     prune(summary, tell);

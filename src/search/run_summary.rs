@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::exit::Exit;
 use crate::judge::coverage::aims::{Aims, Played};
-use crate::judge::crashes::CrashCount;
+use crate::judge::crashes::{CrashCount, Standing};
 use crate::judge::diagnosis::{Diagnosis, other_violations};
 use crate::judge::judgement::{lacking_besides_overlap, lacking_kinds};
 use crate::judge::obligations::{Account, Status};
@@ -189,7 +189,10 @@ pub(crate) struct RunSummary {
     /// Its plan as TOML, if it was the first with its failure.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) plan: Option<String>,
-    /// The id of the problem that it reproduced, if it ran that problem's plan.
+    /// The id of the earlier problem whose plan it ran, if it did.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) rerun_of: Option<String>,
+    /// The same if it reproduced that problem.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) reproduces: Option<String>,
     /// The accepted problems that it showed.
@@ -344,6 +347,26 @@ impl RunSummary {
 
     pub(crate) fn has(&self, signature: &Signature) -> bool {
         self.signature.as_ref() == Some(signature)
+    }
+
+    pub(crate) fn has_crash(&self, crash: &CrashCount) -> bool {
+        self.crashes
+            .iter()
+            .any(|own| (&own.identity, own.standing) == (&crash.identity, crash.standing))
+    }
+
+    /// Returns whether it is the first with an accepted problem, or with a report such as of a data
+    /// race. Its folder is then kept even if it is valid.
+    pub(super) fn has_new_report(&self, earlier: &[RunSummary]) -> bool {
+        let mut reports = self
+            .crashes
+            .iter()
+            .filter(|crash| crash.standing == Standing::Logged);
+        reports.any(|report| !earlier.iter().any(|run| run.has_crash(report)))
+            || self
+                .accepted
+                .iter()
+                .any(|entry| !earlier.iter().any(|run| run.accepted.contains(entry)))
     }
 
     pub(crate) fn explanation(&self) -> Option<&Explanation> {

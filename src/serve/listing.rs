@@ -3,120 +3,150 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use maud::{Markup, html};
 
+use super::Store;
 use super::nights::Nights;
-use crate::report::html::{badge, document, href};
-use crate::store::catalog::{self, Entry, FIELDS};
+use crate::report::campaign::page::{REASON_COLUMNS_MAX, ROWS_MAX, STYLE, left_out};
+use crate::report::catalog::{self, Entry};
+use crate::report::html::{badge, document};
 use crate::store::log_times::logs_in;
 use crate::terminal::shortened;
 
+/// The last has too many values to offer, so each run links to its own.
 const FILTERS: [&str; 6] = ["verdict", "cause", "system", "workload", "bug", "seed"];
 
-/// The query may have a value for each filter, and a field to `sort` by. With `night`, it asks for
-/// the page of the night that began then.
-pub(super) fn page(store: &Path, folder: &Path, query: &str) -> io::Result<String> {
-    let query: BTreeMap<_, _> = form_urlencoded::parse(query.as_bytes()).collect();
-    let asked = |name: &str| query.get(name).map(|it| &**it).filter(|it| !it.is_empty());
-    let mut paths: Vec<PathBuf> = folder
-        .read_dir()?
-        .flatten()
-        .map(|entry| entry.path())
-        .collect();
-    paths.sort();
-    let own = Entry::read(folder).filter(|it| !it.is_campaign);
-    let entries = catalog::below(folder);
-    paths.retain(|path| entries.iter().all(|entry| entry.path != *path));
+/// A value for each filter, and a field to `sort` by. With `night`, it asks for the page of the night
+/// that began then.
+struct Query(BTreeMap<String, String>);
+
+impl Query {
+    fn get(&self, name: &str) -> Option<&str> {
+        self.0.get(name).map(|it| &**it).filter(|it| !it.is_empty())
+    }
+
+    /// Links to the list with one value changed. Unlike a form, the address outlasts a reload.
+    fn link(&self, name: &str, value: &str, text: &str) -> Markup {
+        let mut pairs = self.0.clone();
+        pairs.insert(name.to_owned(), value.to_owned());
+        pairs.retain(|name, value| !value.is_empty() && name != "token");
+        let query = form_urlencoded::Serializer::new(String::new())
+            .extend_pairs(pairs)
+            .finish();
+        let is_current = self.get(name).unwrap_or_default() == value;
+        html! { a.chip href={ "?" (query) "#entries" } aria-current=[is_current.then_some("true")] { (text) } " " }
+    }
+}
+
+pub(super) fn page(store: &Store, folder: &Path, query: &str) -> io::Result<String> {
+    let query = Query(
+        form_urlencoded::parse(query.as_bytes())
+            .into_owned()
+            .collect(),
+    );
+    let entries = store.catalog.below(folder);
     let nights = Nights::of(store, &entries);
-    if let Some(began) = asked("night") {
+    if let Some(began) = query.get("night") {
         return nights.page(began).ok_or(io::ErrorKind::NotFound.into());
     }
+    let mut paths = BTreeSet::from_iter(folder.read_dir()?.flatten().map(|entry| entry.path()));
+    let inside = Vec::from_iter(entries.iter().filter(|it| it.path.parent() == Some(folder)));
+    inside
+        .iter()
+        .for_each(|entry| _ = paths.remove(&entry.path));
+    let own = store
+        .catalog
+        .entry(folder)
+        .filter(|it| it.campaign.is_none());
     // A campaign lasts for hours, in which the pages above its folder must stay usable.
-    let mut runs = entries
-        .iter()
-        .filter(|it| !it.is_campaign && it.path.parent() == Some(folder))
-        .chain(&own);
-    let is_live = runs.any(|run| run.field("verdict") == "running");
-    let form = (!entries.is_empty()).then(|| form(&entries, asked));
-    let filters: Vec<_> = FILTERS
-        .iter()
-        .filter_map(|name| Some((*name, asked(name)?)))
-        .collect();
-    let entries = catalog::select(entries, &filters, asked("sort").unwrap_or("time"));
-    let logs = folder
-        .join("nodes")
-        .canonicalize()
-        .ok()
-        .filter(|it| it.starts_with(store))
-        .map(|it| logs_in(&it));
+    let is_live =
+        (inside.into_iter().chain(&own)).any(|it| it.campaign.is_none() && it.stamp.is_running);
+    let filters = Vec::from_iter(
+        FILTERS
+            .iter()
+            .filter_map(|name| Some((*name, query.get(name)?))),
+    );
+    let is_inside = |path: &PathBuf| {
+        path.canonicalize()
+            .is_ok_and(|it| it.starts_with(&store.root))
+    };
+    paths.extend(
+        Some(folder.join("nodes"))
+            .filter(is_inside)
+            .iter()
+            .flat_map(|it| logs_in(it)),
+    );
     let body = html! {
         h1 { (name(folder)) }
-        @if let Some(parent) = folder.parent().filter(|_| folder != store) {
-            p { "in " a href=(url(store, parent)) { (name(parent)) } }
+        @if let Some(parent) = folder.parent().filter(|_| folder != store.root) {
+            p { "in " a href=(store.url(parent)) { (name(parent)) } }
         }
         (nights.overview(&filters))
-        @if let Some(own) = own { (table(store, &[own])) }
-        @if let Some(form) = &form { h2 { "Runs and campaigns" } (form) (table(store, &entries)) }
-        ul {
-            @for path in paths.iter().chain(logs.iter().flatten()) {
-                li { a href=(url(store, path)) { (path.strip_prefix(folder).unwrap_or(path).display()) } }
-            }
-        }
-        @if form.is_none() && paths.is_empty() { p { "This directory is empty." } }
+        @if let Some(own) = own { ul.rows { (row(store, &own, &query)) } }
+        @if !entries.is_empty() { section #entries {
+            h2 { "Runs and campaigns" }
+            (choices(&entries, &query))
+            @let selected = catalog::select(entries.clone(), &filters, query.get("sort").unwrap_or("time"));
+            ul.rows { @for entry in selected.iter().take(ROWS_MAX) { (row(store, entry, &query)) } }
+            (left_out(selected.len()))
+            @if selected.is_empty() { p { "No run or campaign passes these filters." } }
+        } }
+        ul { @for path in &paths { li {
+            @let name = path.strip_prefix(folder).unwrap_or(path).display();
+            @if !path.is_symlink() || is_inside(path) { a href=(store.url(path)) { (name) } }
+            @else { (name) " " span.muted { "is a link that leads out of the store, so it is not served" } }
+        } } }
+        @if entries.is_empty() && paths.is_empty() { p { "This directory is empty." } }
     };
-    let head = html! { @if is_live { meta http-equiv="refresh" content="2"; } };
+    let head = html! { style { (STYLE) } @if is_live { meta http-equiv="refresh" content="2"; } };
     Ok(document(&name(folder), &head, &body))
 }
 
-fn form<'a>(entries: &[Entry], asked: impl Fn(&str) -> Option<&'a str>) -> Markup {
-    let choice = |name: &str, default: &str, values: BTreeSet<&str>| {
-        html! {
-            label {
-                (name) " "
-                select name=(name) {
-                    option value="" { (default) }
-                    @for value in values { option selected[asked(name) == Some(value)] { (value) } }
+fn choices(entries: &[Arc<Entry>], query: &Query) -> Markup {
+    html! {
+        dl.choices {
+            @for name in FILTERS {
+                @let offered = entries.iter().filter(|_| name != "seed").flat_map(|it| it.names(name));
+                @let values = BTreeSet::from_iter(offered.filter(|it| *it != "-").chain(query.get(name)));
+                @if !values.is_empty() {
+                    dt { (name) }
+                    dd { (query.link(name, "", "all")) @for value in values { (query.link(name, value, value)) } }
                 }
             }
-        }
-    };
-    html! {
-        form.controls {
-            @for name in FILTERS { (choice(name, "all", entries.iter().flat_map(|it| it.field(name).split(',')).collect())) }
-            (choice("sort", "newest first", FILTERS.into()))
-            button { "Show" }
+            dt { "sort" }
+            dd { (query.link("sort", "", "newest first")) @for name in FILTERS { (query.link("sort", name, name)) } }
         }
     }
 }
 
-fn table(store: &Path, entries: &[Entry]) -> Markup {
+fn row(store: &Store, entry: &Entry, query: &Query) -> Markup {
+    let (path, seed) = (&entry.path, entry.field("seed"));
+    let within = path.strip_prefix(&store.root).unwrap_or(path);
+    let steps = Vec::from_iter(within.iter().map(|it| it.to_string_lossy()));
     let files = [
         ("report.html", "report"),
         ("messages.svg", "messages"),
         ("summary.txt", "summary"),
     ];
     html! {
-        section.wide { table {
-            tr { @for field in FIELDS { th { (field) } } }
-            @for Entry { path, fields: [verdict, others @ ..], reason, .. } in entries {
-                tr.nowrap {
-                    td { (badge(verdict)) }
-                    @for field in others { td title=(field) { (shortened(field, 24)) } }
-                }
-                tr {
-                    td {}
-                    td colspan=(others.len()) {
-                        @for (file, text) in files {
-                            @if path.join(file).is_file() { a href=(url(store, &path.join(file))) { (text) } " " }
-                        }
-                        a href=(url(store, path)) { (path.strip_prefix(store).unwrap_or(path).display()) "/" }
-                        " " a href={ (url(store, path)) "?archive" } download={ (name(path)) ".tar" } { "archive" }
-                        @if let Some(reason) = reason { " " span.muted { (reason) } }
-                    }
-                }
+        li {
+            (badge(entry.field("verdict"))) " "
+            a href=(store.url(path)) { strong { (within.display()) "/" } } " "
+            @for (file, text) in files {
+                @if path.join(file).is_file() { a href=(store.url(&path.join(file))) { (text) } " " }
             }
-        } }
+            a href={ (store.url(path)) "?archive" } download={ (steps.join("-")) ".tar" } { "archive" }
+            @if let Some(reason) = &entry.reason { div.lines { (shortened(reason, REASON_COLUMNS_MAX)) } }
+            div.muted {
+                @for name in ["time", "system", "workload", "bug", "cause", "operations", "faults"] {
+                    @let value = entry.field(name);
+                    @if value != "-" { span title=(value) { (name) " " (shortened(value, 40)) "; " } }
+                }
+                @if seed != "-" { "seed " (query.link("seed", seed, seed)) }
+            }
+        }
     }
 }
 
@@ -125,8 +155,4 @@ fn name(path: &Path) -> String {
         .unwrap_or_default()
         .to_string_lossy()
         .into_owned()
-}
-
-pub(super) fn url(store: &Path, path: &Path) -> String {
-    format!("/{}", href(path.strip_prefix(store).unwrap_or(path)))
 }

@@ -1,5 +1,6 @@
 //! The nightly job and the morning after: shards, merge, replay, shrink and bisect.
 
+mod advice;
 mod installing;
 mod jobs;
 mod keeping;
@@ -176,15 +177,14 @@ fn a_nightly_failure_is_merged_shrunk_and_bisected() {
             .unwrap()
             .contains("**KNOWN**")
     );
-    for report in [
-        "s.md",
-        "merged/junit.xml",
-        "merged/F1/report.html",
-        "merged/F1/verdict.json",
+    for (report, folder) in [
+        ("s.md", "F1"),
+        ("merged/junit.xml", "F1"),
+        ("merged/F1/verdict.json", "merged/F1"),
     ] {
         let text = fs::read_to_string(here.join(report)).unwrap();
         assert!(
-            text.contains("whitewater replay merged/F1") && !text.contains("replay runs/"),
+            text.contains(&format!("whitewater replay {folder}")) && !text.contains("replay runs/"),
             "{report}"
         );
     }

@@ -1,7 +1,7 @@
 //! What the pages of runs and nights say, in a browser. Their input is written here, so no
 //! cluster runs.
 
-mod nights;
+pub(crate) mod nights;
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -16,6 +16,7 @@
 //!
 //! Name the four resulting directories `run`, `deterministic`, `campaign` and `accepted`, pack them
 //! with `accepted.toml` into `tests/released/X.Y.Z.tar.gz`, and add the version below.
+//! `serve` must allow the script of its reports: add that to `RELEASED_SCRIPTS`.
 
 use std::fs::{self, File};
 use std::path::Path;
@@ -27,13 +28,13 @@ use tempfile::TempDir;
 use crate::deterministic;
 use crate::support::{cluster_lock, only_run, read_json, runs, store, text, whitewater};
 
-const RELEASES: [&str; 4] = ["0.1.2", "0.1.3", "0.1.4", "0.1.5"];
+pub(crate) const RELEASES: [&str; 4] = ["0.1.2", "0.1.3", "0.1.4", "0.1.5"];
 
 /// These also stored Raft traces, minimal plans and accepted problems.
 const RELEASES_WITH_TRACES: &[&str] = RELEASES.split_at(1).1;
 
 /// Returns a store with the release's `run`, `deterministic` and `campaign`.
-fn unpacked(release: &str) -> TempDir {
+pub(crate) fn unpacked(release: &str) -> TempDir {
     let archive = format!(
         "{}/tests/released/{release}.tar.gz",
         env!("CARGO_MANIFEST_DIR")

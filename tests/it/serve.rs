@@ -1,10 +1,18 @@
 //! `whitewater serve`: the store, and nothing else.
 
+mod nights;
+
+use std::ffi::OsStr;
 use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
+use std::os::unix::ffi::OsStrExt;
 use std::process::{Child, Stdio};
 
+use serde_json::json;
+
+use crate::browser::Browser;
+use crate::released::{RELEASES, unpacked};
 use crate::support::{command, store, text, whitewater};
 
 pub(crate) struct Server(pub Child);
@@ -18,6 +26,15 @@ impl Server {
         let address = said.split_once("http://").unwrap().1.split('/').next();
         (server, address.unwrap().to_owned())
     }
+}
+
+/// Returns the whole answer to a request, such as `GET /`.
+fn ask(address: &str, request: &str, host: &str) -> String {
+    let (mut stream, mut answer) = (TcpStream::connect(address).unwrap(), Vec::new());
+    // This version has no chunks, whose sizes would stand amid the text.
+    write!(stream, "{request} HTTP/1.0\r\nhost: {host}\r\n\r\n").unwrap();
+    stream.read_to_end(&mut answer).unwrap();
+    String::from_utf8_lossy(&answer).into_owned()
 }
 
 impl Drop for Server {
@@ -59,7 +76,12 @@ fn it_serves_the_store_and_no_path_leads_out_of_it() {
     let address = &*address;
     assert!(address.starts_with("127.0.0.1:"), "{address}");
     let live = run.with_file_name("live");
-    fs::create_dir(&live).unwrap();
+    fs::create_dir_all(live.join("nodes")).unwrap();
+    let odd = inside.join(OsStr::from_bytes(b"\xff"));
+    fs::create_dir(&odd).unwrap();
+    fs::write(odd.join("it.txt"), "not UTF-8").unwrap();
+    fs::write(run.join("plan.toml"), "seed = 5").unwrap();
+    std::os::unix::fs::symlink(&run, inside.join("linked")).unwrap();
     fs::write(live.join("plan.toml"), "").unwrap();
     fs::write(live.join("progress.txt"), "1.5 of 30.0 s").unwrap();
     let claim = fs::File::open(&live).unwrap();
@@ -73,10 +95,17 @@ fn it_serves_the_store_and_no_path_leads_out_of_it() {
             "GET /?verdict=valid&sort=seed",
             address,
             200,
-            "<th>cause</th></tr></table>",
+            "No run or campaign passes",
         ),
         ("GET /?verdict=running", address, 200, "1.5 of 30.0 s"),
         ("GET /a%20run?archive", address, 200, "the report"),
+        ("GET /live?archive", address, 409, "under way"),
+        ("GET /live/nodes?archive", address, 409, "under way"),
+        ("GET /?archive", address, 409, "under way"),
+        ("GET /", address, 200, r#"<a href="/%FF">"#),
+        ("GET /%FF/it.txt", address, 200, "not UTF-8"),
+        ("GET /?seed=5", address, 200, "<strong>linked/</strong>"),
+        ("GET /a%20run", address, 200, "leads out of the store"),
         ("GET /../secret.txt", address, 404, "no such"),
         ("GET /%2e%2e%2fsecret.txt", address, 404, "no such"),
         ("GET /../runs/a%20run/report.html", address, 404, "no such"),
@@ -92,16 +121,30 @@ fn it_serves_the_store_and_no_path_leads_out_of_it() {
         ("GET /", "other.example", 403, "localhost"),
         ("DELETE /a%20run", address, 405, "read-only"),
     ] {
-        let (mut stream, mut answer) = (TcpStream::connect(address).unwrap(), String::new());
-        write!(
-            stream,
-            "{request} HTTP/1.1\r\nhost: {host}\r\nconnection: close\r\n\r\n"
-        )
-        .unwrap();
-        stream.read_to_string(&mut answer).unwrap();
+        let answer = ask(address, request, host);
         assert!(
-            answer.starts_with(&format!("HTTP/1.1 {status}")) && answer.contains(part),
+            answer.starts_with(&format!("HTTP/1.0 {status}")) && answer.contains(part),
             "{request}: {answer}"
         );
+    }
+}
+
+#[test]
+#[ignore = "slow, in CI"]
+fn the_scripts_of_released_reports_run_and_that_of_a_node_does_not() {
+    let Some(mut browser) = Browser::start() else {
+        return;
+    };
+    for store in RELEASES.map(unpacked) {
+        let page = "<title>quiet</title><script>document.title = 'ran'</script>";
+        fs::write(store.path().join("run/of-a-node.html"), page).unwrap();
+        let (_server, address) =
+            Server::start(&["serve", "--port", "0", "--store", text(store.path())]);
+        browser.go(&format!("http://{address}/run/report.html"));
+        browser.until("document.querySelectorAll('#operations tbody tr').length > 0");
+        // The browser's complaint about the page would fail the test.
+        browser.call("Log.disable", json!({}));
+        browser.go(&format!("http://{address}/run/of-a-node.html"));
+        assert_eq!(browser.eval("document.title"), "quiet");
     }
 }

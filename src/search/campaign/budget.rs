@@ -4,6 +4,9 @@ use std::collections::VecDeque;
 
 use systems::definition::Ready;
 
+use serde::{Deserialize, Serialize};
+
+use super::{RUNS_UNLIMITED, Summary};
 use crate::plan::format::Plan;
 
 /// The time allowed for a cluster's start, until runs have shown it.
@@ -60,8 +63,55 @@ pub(super) fn still_fits(plan: &Plan, playable_ms: u64) -> bool {
     plan.duration_ms <= playable_ms * if plan.scenes().is_empty() { 1 } else { 2 }
 }
 
+/// The time of a campaign.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Budget {
+    /// Its `--time`.
+    pub time_ms: u64,
+    /// Whether the time ended before its `--runs` were made.
+    pub is_out_of_time: bool,
+}
+
+impl Budget {
+    /// Adds another shard's.
+    pub(crate) fn join(self, other: Budget) -> Budget {
+        Budget {
+            time_ms: self.time_ms.max(other.time_ms),
+            is_out_of_time: self.is_out_of_time || other.is_out_of_time,
+        }
+    }
+}
+
+impl Summary {
+    /// Returns the options for a campaign that is at least twice as long, and at this pace tests `all`
+    /// where this one tested `done`. It names only the limits that would be in the way.
+    pub(crate) fn options_for(&self, (done, all): (usize, usize)) -> String {
+        let (times, made) = (
+            all.div_ceil(done.max(1)).max(2) as u64,
+            self.runs.len() as u64,
+        );
+        let asked = self.all_parts().iter().filter_map(|it| it.runs_asked).max();
+        let asked = asked.unwrap_or(self.runs_asked);
+        let budget = self.budget.unwrap_or(Budget {
+            time_ms: self.elapsed_ms,
+            is_out_of_time: made < asked,
+        });
+        let [time_ms, runs] = match budget.is_out_of_time {
+            true => [budget.time_ms, made * self.shard.map_or(1, |it| it.count)],
+            // The first and the last seconds of a campaign hold no run.
+            false => [self.elapsed_ms.saturating_add(OVERHEAD_MS), asked],
+        }
+        .map(|used| used.max(1).saturating_mul(times));
+        let options = [
+            (runs > asked && asked < RUNS_UNLIMITED).then(|| format!("--runs {runs}")),
+            (time_ms > budget.time_ms).then(|| as_option(time_ms)),
+        ];
+        Vec::from_iter(options.into_iter().flatten()).join(" ")
+    }
+}
+
 /// Writes a time as a value of `--time`, rounded up.
-pub(super) fn as_option(time_ms: u64) -> String {
+fn as_option(time_ms: u64) -> String {
     match time_ms {
         ..120_000 => format!("--time {}s", time_ms.div_ceil(10_000) * 10),
         _ => format!("--time {}m", time_ms.div_ceil(60_000)),

@@ -7,7 +7,8 @@ pub(crate) use version::Build;
 use super::budget::OVERHEAD_MS;
 use super::measure::Measurement;
 use super::planner::Drawn;
-use super::{CellSummary, Planner};
+use super::scope::Scope;
+use super::{CellSummary, Planner, Summary};
 use crate::plan::PlanError;
 use crate::plan::format::Plan;
 use crate::search::runner::Finished;
@@ -19,7 +20,10 @@ pub(crate) struct Cell {
     pub plan: Plan,
     /// Varies the plan between runs. Without it, only the seed varies.
     pub planner: Option<Planner>,
+    pub(super) scope: Scope,
     measurement: Measurement,
+    /// What it has added to the summary's remarks.
+    remarks: Vec<String>,
 }
 
 impl Cell {
@@ -42,11 +46,26 @@ impl Cell {
             options: Vec::new(),
         };
         Cell {
+            scope: Scope::of(&plan, planner.as_ref()),
             summary,
             plan,
             planner,
             measurement: Measurement::default(),
+            remarks: Vec::new(),
         }
+    }
+
+    /// Stores what it can test and what it goes without, as far as that is known by now.
+    pub(crate) fn describe(&mut self, summary: &mut Summary) {
+        let name = &self.summary.name;
+        if let Some(planner) = &self.planner {
+            planner.narrow(&mut self.scope);
+            summary.remarks.retain(|it| !self.remarks.contains(it));
+            self.remarks =
+                Vec::from_iter(planner.remarks().iter().map(|it| summary.about(name, it)));
+            summary.remarks.extend(self.remarks.clone());
+        }
+        summary.scope.insert(name.clone(), self.scope.clone());
     }
 
     /// Returns whether all that it runs is part of Whitewater's executable. Any other program may load

@@ -113,7 +113,9 @@ impl Growth {
 mod tests {
     use super::*;
     use crate::plan::format::Plan;
-    use crate::search::campaign::{Cell, Summary, page, report};
+    use crate::report::campaign::page;
+    use crate::report::campaign::tests::{text, view};
+    use crate::search::campaign::{Cell, Summary};
     use crate::search::merge::join;
     use crate::search::run_summary::RunSummary;
 
@@ -140,8 +142,8 @@ mod tests {
         shard.compare(&yesterday);
         let night = join(vec![shard, campaign(4, &[&[4, 6]])]);
         let expected = "distinct cluster states: 6, 1 of them first seen in the last quarter of the time; 4 not seen in earlier campaigns";
-        assert!(report::render(&night).contains(expected));
-        let page = page::render(&night, &|_| None);
+        assert!(text(&night).contains(expected));
+        let page = page::render(&view(&night), None);
         assert!(page.contains(expected));
         assert_eq!(page.matches("<polyline").count(), 2);
     }

@@ -17,7 +17,7 @@ const NAMED_MAX: usize = 32;
 
 /// The known points: before and after each kind of operation that a run has seen.
 #[derive(Debug, Default)]
-pub(super) struct CrashPoints {
+pub(crate) struct CrashPoints {
     pub census: Census,
     /// In how many runs a node crashed at each point, and in how many it was only armed.
     attempts: Attempts<Point>,

@@ -67,7 +67,7 @@ impl Doubt {
                  numbers, add `walk.exclude = [\"text\"]` to the definition)"
             }
             Doubt::Unconfirmed => {
-                "the time ended before the control of this crash image (hint: whitewater replay RUN-DIR)"
+                "the time ended before the control of this crash image (hint: replay it)"
             }
         }
     }

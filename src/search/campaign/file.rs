@@ -55,6 +55,7 @@ impl Request {
             }
         }
         let mut cell = Cell::new(plan, planner);
+        cell.scope.blame_options(args, fresh_seed);
         let summary = &mut cell.summary;
         summary.name += &starred(&self.suffix);
         summary.settled = super::Doubt::settled(&cell.plan, &args.plan);

@@ -135,7 +135,7 @@ fn plan_files(summary: &Summary, folder: &Path) -> BTreeSet<PathBuf> {
 }
 
 /// Writes the minimal plans of a summary that is about to be stored. Returns what went wrong.
-pub(super) fn save_plans(summary: &Summary, folder: &Path) -> Vec<Error> {
+pub(crate) fn save_plans(summary: &Summary, folder: &Path) -> Vec<Error> {
     let plans = folder.join(PLANS_FOLDER);
     // Until its campaign ends, a problem can get another id, and its plan another name.
     if plans.is_dir()

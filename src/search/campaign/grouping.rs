@@ -38,6 +38,8 @@ pub(super) fn problems(summary: &Summary) -> Vec<Problem> {
             found.symptom.at,
             run.explanation().is_none(),
             found.root().is_none(),
+            // The order in which runs end differs between a campaign and its shards.
+            (run.number == 0, run.number, run.seed),
         )
     });
     let mut by_clue = ByClue::default();
@@ -451,8 +453,6 @@ fn conclude(problem: &mut Problem, summary: &Summary, census: &Census<'_>) {
             true => "seen only with --disk strict, but not ruled out on ext4; ",
             false => "",
         };
-        problem.reason = Some(format!(
-            "{disks}not explained: {why} (hint: whitewater explain RUN-DIR)"
-        ));
+        problem.reason = Some(format!("{disks}not explained: {why}"));
     }
 }

@@ -1,9 +1,10 @@
 //! Which shards belong to one night.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, SystemTime};
 
-use super::{Summary, file};
+use super::{Part, Shard, Summary, file};
 
 /// Campaigns that begin further apart are likely of different nights.
 pub(super) const NIGHT: Duration = Duration::from_secs(12 * 3_600);
@@ -19,7 +20,7 @@ pub(super) struct Attempt {
     /// Unless it was asked for, each shard draws its own.
     pub seed: u64,
     /// With checksums, which differ if each shard builds the system.
-    versions: Vec<String>,
+    versions: BTreeSet<String>,
     pub began: SystemTime,
     pub index: u64,
     count: u64,
@@ -28,27 +29,31 @@ pub(super) struct Attempt {
 
 impl Attempt {
     pub(crate) fn of(summary: &Summary) -> Self {
-        let (index, count) = summary.shard.map_or((1, 1), |it| (it.index, it.count));
+        Attempt::of_part(summary, &Part::of(summary))
+    }
+
+    fn of_part(summary: &Summary, part: &Part) -> Self {
+        let (index, count) = part.shard.map_or((1, 1), |it| (it.index, it.count));
         let mut asked = file::tested(summary.cells.iter().map(|it| &it.options[..]));
         if let Some(seeds) = asked.get_mut("seed") {
-            *seeds = [summary.seed.to_string()].into();
+            *seeds = [part.seed.to_string()].into();
         }
         let mut note = |name: &str, value| asked.entry(name.to_owned()).or_default().insert(value);
         note("shards", count.to_string());
-        note("runs", summary.runs_asked.to_string());
-        note("whitewater", summary.whitewater.clone());
+        note("runs", part.runs_asked.unwrap_or_default().to_string());
+        note("whitewater", part.whitewater.clone());
         for cell in &summary.cells {
             note("cells", format!("{} × {}", cell.weight, cell.name));
             note("version", without_checksum(&cell.version).to_owned());
         }
         Attempt {
             asked,
-            seed: summary.seed,
+            seed: part.seed,
             versions: summary.cells.iter().map(|it| it.version.clone()).collect(),
-            began: humantime::parse_rfc3339(&summary.began).unwrap_or(SystemTime::UNIX_EPOCH),
+            began: humantime::parse_rfc3339(&part.began).unwrap_or(SystemTime::UNIX_EPOCH),
             index,
             count,
-            is_finished: !summary.unfinished,
+            is_finished: !part.unfinished,
         }
     }
 
@@ -97,20 +102,105 @@ pub(super) fn nights<'a>(attempts: impl IntoIterator<Item = &'a Attempt>) -> Vec
     nights
 }
 
-/// Divides campaigns into nights. Returns the positions of each night's campaigns.
-pub(crate) fn divide(campaigns: &[Summary]) -> Vec<Vec<usize>> {
-    let attempts = Vec::from_iter(campaigns.iter().map(Attempt::of));
-    let place = |attempt: &Attempt| attempts.iter().position(|it| std::ptr::eq(it, attempt));
-    let nights = nights(&attempts).into_iter();
-    nights
-        .map(|night| night.into_iter().filter_map(place).collect())
-        .collect()
+/// A stored campaign, shard or merge, as far as it decides which night it belongs to.
+#[derive(Debug)]
+pub(crate) struct Piece {
+    attempts: Vec<Attempt>,
+    merged: u64,
+    /// The merges of the first releases name only the beginning of their first part.
+    has_unnamed_parts: bool,
+    runs: usize,
+    /// It tells apart the campaigns of the very first release, which have neither a seed nor a time.
+    first_seed: Option<u64>,
+    against_began: Option<String>,
 }
 
-/// Names the shards of each night that are missing, or whose last attempt did not finish.
-pub(crate) fn gaps(parts: &[Summary]) -> Vec<String> {
-    let attempts: Vec<Attempt> = parts.iter().map(Attempt::of).collect();
-    let nights = nights(&attempts);
+impl Piece {
+    pub(crate) fn of(summary: &Summary) -> Self {
+        let parts = summary.all_parts();
+        Piece {
+            attempts: parts
+                .iter()
+                .map(|it| Attempt::of_part(summary, it))
+                .collect(),
+            merged: summary.merged,
+            has_unnamed_parts: summary.merged > 0 && summary.parts.is_empty(),
+            runs: summary.runs.len(),
+            first_seed: (summary.runs.first().map(|run| run.seed)).filter(|_| summary.version == 0),
+            against_began: summary.against_began.clone(),
+        }
+    }
+
+    fn pairs<'a>(&'a self, other: &'a Piece) -> impl Iterator<Item = (&'a Attempt, &'a Attempt)> {
+        (self.attempts.iter()).flat_map(|own| other.attempts.iter().map(move |it| (own, it)))
+    }
+
+    /// Returns whether it has runs of the other, as a merge of it or a copy of it does.
+    fn repeats(&self, other: &Piece) -> bool {
+        let is_same = |(own, it): (&Attempt, &Attempt)| match self.has_unnamed_parts {
+            true => own.seed == it.seed && (own.began..own.began + NIGHT).contains(&it.began),
+            false => (own.seed, own.began, own.index) == (it.seed, it.began, it.index),
+        };
+        self.first_seed
+            .zip(other.first_seed)
+            .is_none_or(|(own, it)| own == it)
+            && self.pairs(other).any(is_same)
+    }
+
+    /// Returns whether a later piece has further shards of its night, or tries some of its own again.
+    fn is_joined_by(&self, later: &Piece) -> bool {
+        self.pairs(later).all(|(own, it)| {
+            own.count > 1
+                && own.is_joined_by(it)
+                && (own.index != it.index || self.against_began == later.against_began)
+        })
+    }
+}
+
+/// Drops the items whose runs a fuller one has too.
+pub(crate) fn distinct<T>(mut items: Vec<T>, piece: impl Fn(&T) -> &Piece) -> Vec<T> {
+    items.sort_by_key(|item| {
+        let it = piece(item);
+        let is_finished = it.attempts.iter().all(|attempt| attempt.is_finished);
+        Reverse((
+            it.merged.max(1),
+            is_finished,
+            it.runs,
+            it.merged,
+            it.against_began.is_some(),
+        ))
+    });
+    let mut kept: Vec<T> = Vec::new();
+    for item in items {
+        if !kept
+            .iter()
+            .any(|fuller| piece(fuller).repeats(piece(&item)))
+        {
+            kept.push(item);
+        }
+    }
+    kept
+}
+
+/// Divides what a store holds into nights, the oldest first. No run is in two of them.
+pub(crate) fn divide<T>(items: Vec<T>, piece: impl Fn(&T) -> &Piece) -> Vec<Vec<T>> {
+    let mut items = distinct(items, &piece);
+    items.sort_by_key(|item| piece(item).attempts.iter().map(|it| it.began).min());
+    let mut nights: Vec<Vec<T>> = Vec::new();
+    for item in items {
+        let admits = |night: &[T]| night.iter().all(|it| piece(it).is_joined_by(piece(&item)));
+        match nights.iter_mut().find(|night| admits(night)) {
+            Some(night) => night.push(item),
+            None => nights.push(vec![item]),
+        }
+    }
+    nights
+}
+
+/// Returns the shards of each night that are missing, or whose last attempt did not finish, and says which.
+pub(crate) fn gaps<'a>(pieces: impl Iterator<Item = &'a Piece>) -> (Vec<Shard>, Vec<String>) {
+    let attempts = Vec::from_iter(pieces.flat_map(|it| &it.attempts));
+    let nights = nights(attempts.iter().copied());
     let mut gaps = Vec::new();
     for night in &nights {
         let name = match nights.len() {
@@ -119,17 +209,19 @@ pub(crate) fn gaps(parts: &[Summary]) -> Vec<String> {
         };
         let count = night[0].count;
         let last = BTreeMap::from_iter(night.iter().map(|it| (it.index, it.is_finished)));
-        gaps.extend((1..=count).filter_map(|index| match last.get(&index) {
-            None => Some(format!("shard {index}/{count} is missing{name}")),
-            Some(false) => Some(format!("shard {index}/{count} did not finish{name}")),
-            Some(true) => None,
-        }));
+        for shard in (1..=count).map(|index| Shard { index, count }) {
+            match last.get(&shard.index) {
+                None => gaps.push((shard, format!("shard {shard} is missing{name}"))),
+                Some(false) => gaps.push((shard, format!("shard {shard} did not finish{name}"))),
+                Some(true) => {}
+            }
+        }
     }
-    gaps
+    gaps.into_iter().unzip()
 }
 
 /// Names a night by its start, its seed, and what else sets it apart.
-fn name(first: &Attempt, all: &[Attempt]) -> String {
+fn name(first: &Attempt, all: &[&Attempt]) -> String {
     let differs = |name: &String| {
         let own = first.asked.get(name);
         name != "seed" && all.iter().any(|it| it.asked.get(name) != own)

@@ -9,7 +9,6 @@ use serde::{Deserialize, Serialize};
 use super::cell::Build;
 use super::{CellSummary, Doubt, Summary};
 use crate::judge::diagnosis::Diagnosis;
-use crate::plan::accepted::Accepted;
 use crate::search::explain::Explanation;
 use crate::search::rate::Rate;
 use crate::search::retest::Retest;
@@ -17,7 +16,6 @@ use crate::search::run_summary::RunSummary;
 use crate::search::signature::Signature;
 use crate::search::stage::Stage;
 use crate::symptom::Fingerprint;
-use crate::units::amount;
 
 /// Where a campaign's folder has the minimal plans.
 pub(crate) const PLANS_FOLDER: &str = "plans";
@@ -170,12 +168,6 @@ impl Problem {
         self.runs.iter().map(|place| &summary.runs[*place])
     }
 
-    /// Returns its example if that has a text report, or else another of its runs that has.
-    pub(crate) fn reported_run<'a>(&'a self, summary: &'a Summary) -> Option<&'a RunSummary> {
-        let reported = self.runs_in(summary).filter(|run| run.text.is_some());
-        reported.min_by_key(|run| run.folder != self.folder)
-    }
-
     /// Returns whether a cell's program or arguments have changed since it was last seen.
     pub(crate) fn is_of_other_builds(&self, cell: &CellSummary) -> bool {
         !self.builds.is_empty()
@@ -183,25 +175,6 @@ impl Problem {
                 .builds
                 .iter()
                 .all(|build| build.differs_from(&cell.build()))
-    }
-
-    /// Returns the diagnosis of the minimal run, if this campaign's experiments have made one.
-    pub(crate) fn minimal_story(&self) -> Option<&Diagnosis> {
-        self.explained_run
-            .and(self.explanation.as_ref()?.diagnosis.as_ref())
-    }
-
-    /// Returns what to tell of it in this campaign.
-    pub(crate) fn story(&self) -> Option<&Diagnosis> {
-        self.minimal_story()
-            .or(self.diagnosis.as_ref())
-            .filter(|_| self.is_seen())
-    }
-
-    /// Returns the entry that would accept it, as TOML.
-    pub(crate) fn entry_to_accept(&self) -> Option<String> {
-        let found = self.fingerprints.first().filter(|_| self.is_open())?;
-        Some(Accepted::of(found, &format!("see problem {}", self.id))?.to_toml())
     }
 
     /// Returns how often its minimal plan has failed. An inherited one is measured further by each
@@ -214,7 +187,7 @@ impl Problem {
     }
 
     /// Returns whether passes of its minimal plan could make it `FIXED`.
-    pub(super) fn can_show_fix(&self) -> bool {
+    pub(crate) fn can_show_fix(&self) -> bool {
         Retest::of_rate(self.plan_rate()).can_show_fix()
     }
 
@@ -255,83 +228,6 @@ impl Problem {
         self.id
             .replace(|character: char| !character.is_ascii_alphanumeric(), "-")
             + ".toml"
-    }
-
-    /// Says how often, where and since when it shows.
-    pub(crate) fn describe(&self) -> String {
-        if self.status == Status::Fixed {
-            return match self.retest.is_fixed() {
-                true => self.retest.to_string(),
-                false => format!(
-                    "last seen {}; fixed in an earlier campaign, and passed {} in this one",
-                    self.last_seen,
-                    amount(self.retest.passed, "run")
-                ),
-            };
-        } else if !self.is_seen() {
-            return format!("last seen {} in {}", self.last_seen, self.system);
-        }
-        let mut text = format!(
-            "{} in {}",
-            self.rate,
-            Vec::from_iter(self.cells.iter().cloned()).join(", ")
-        );
-        text.extend(
-            matches!(self.status, Status::Known | Status::Regressed)
-                .then(|| format!("; since {}", self.since)),
-        );
-        text
-    }
-
-    /// Returns its cause and the evidence for its status, a line each. A fixed one needs none.
-    pub(crate) fn details(&self) -> Vec<String> {
-        if self.status == Status::Fixed {
-            return Vec::new();
-        }
-        let mut lines = Vec::from_iter(self.resembles.iter().map(|id| {
-            let earlier = if *id == self.id { "an earlier problem" } else { id };
-            format!("it looks like {earlier}, but may be another bug: the program has changed, and no earlier plan has reproduced it")
-        }));
-        lines.extend(
-            self.explanation
-                .iter()
-                .map(|explanation| explanation.sentence.clone()),
-        );
-        lines.extend(self.retest.has_runs().then(|| self.retest.to_string()));
-        if self.status == Status::Known && self.retest.failed == 0 {
-            lines.push(
-                "known by its symptom only: no plan of an earlier campaign has reproduced it"
-                    .to_owned(),
-            );
-        }
-        if self.is_open() && self.explanation.is_some() && !self.can_show_fix() {
-            lines.push(
-                "its plan has failed too rarely to confirm a fix (hint: before you fix it, run a longer campaign with --against)"
-                    .to_owned(),
-            );
-        }
-        lines.extend(self.reason.clone());
-        if let (true, [first, others @ ..]) = (self.is_seen(), &self.fingerprints[..]) {
-            let others = others
-                .iter()
-                .filter(|other| !other.symptom.kind.may_be(first.symptom.kind));
-            let others = BTreeSet::from_iter(
-                others
-                    .map(ToString::to_string)
-                    .filter(|other| *other != self.title),
-            );
-            lines.extend(
-                (!others.is_empty())
-                    .then(|| format!("also seen as: {}", Vec::from_iter(others).join("; "))),
-            );
-            lines.extend(
-                self.diagnosis
-                    .iter()
-                    .flat_map(|diagnosis| &diagnosis.documented)
-                    .map(|text| format!("documented: {text}")),
-            );
-        }
-        lines
     }
 }
 

@@ -14,10 +14,11 @@ use std::time::{Duration, Instant};
 
 use checkers::Verdict;
 
-use super::budget::{Overheads, one_run_needs, still_fits};
+use super::budget::{Budget, Overheads, one_run_needs, still_fits};
 use super::planner::{Lessons, Purpose};
 use super::sequence::Sequence;
-use super::{CampaignError, Cell, Doubt, Omission, Summary, Untried};
+use super::shortfall::THIN_PERCENT;
+use super::{CampaignError, Cell, Doubt, Omission, Summary};
 use crate::interrupt::Interrupt;
 use crate::notice::Notice;
 use crate::plan::format::Plan;
@@ -27,7 +28,7 @@ use crate::search::run_summary::RunSummary;
 use crate::search::runner::{Finished, Runner};
 use crate::search::shrink::plan_file;
 use crate::store::{LEAK, StoreError};
-use crate::units::{amount, ms};
+use crate::units::ms;
 use background::Background;
 use counting::Uncounted;
 pub(crate) use counting::is_suspect;
@@ -58,8 +59,8 @@ pub(crate) enum Progress<'a> {
     Ran(&'a mut Summary),
     /// Experiments on a problem begin.
     Studying(&'a str),
-    /// A replay or an experiment was counted in the summary.
-    Replayed(&'a Summary),
+    /// The summary has changed otherwise: the campaign begins, or a replay or an experiment was counted.
+    Changed(&'a Summary),
 }
 
 /// A campaign under way.
@@ -120,7 +121,7 @@ impl Campaign {
     }
 
     /// Prepares to make the runs that `summary` lacks.
-    pub(crate) fn new(mut cells: Vec<Cell>, rules: Rules, summary: Summary) -> Self {
+    pub(crate) fn new(mut cells: Vec<Cell>, rules: Rules, mut summary: Summary) -> Self {
         let runs_per_cell = summary.runs_asked / cells.len().max(1) as u64;
         let (left_ms, mut urgent) = (rules.time_ms.saturating_sub(summary.elapsed_ms), Vec::new());
         for (place, cell) in cells.iter_mut().enumerate() {
@@ -139,7 +140,13 @@ impl Campaign {
                 inside.for_each(|inside| planner.lessons.inside.add(inside));
             }
             urgent.extend(earlier.flat_map(|run| unasked::missing_controls(run, place)));
+            cell.describe(&mut summary);
         }
+        summary.budget = Some(Budget {
+            time_ms: rules.time_ms,
+            is_out_of_time: false,
+        });
+        summary.conclude();
         Campaign {
             sequence: Sequence::new(summary.seed, summary.runs_asked),
             finished: summary.runs.iter().map(|run| run.number).collect(),
@@ -168,6 +175,7 @@ impl Campaign {
         interrupt: &Interrupt,
         on_progress: &mut dyn FnMut(Progress<'_>),
     ) -> (Summary, Option<CampaignError>) {
+        on_progress(Progress::Changed(&self.summary));
         let mut runner = match self.rules.is_paced {
             true => Runner::paced(folder, interrupt),
             false => Runner::new(folder, self.summary.jobs, interrupt),
@@ -376,7 +384,7 @@ impl Campaign {
                 example.replays.add(run.verdict == Verdict::Invalid);
                 self.summary.conclude();
             }
-            on_progress(Progress::Replayed(&self.summary));
+            on_progress(Progress::Changed(&self.summary));
         } else if let Some(recorded) = finished.others.pop() {
             self.record(job, recorded, on_progress)?;
             let others = std::mem::take(&mut finished.others);
@@ -472,6 +480,7 @@ impl Campaign {
                 self.summary.problems.push(problem);
             }
         }
+        self.cells[job.cell].describe(&mut self.summary);
         self.summary.add(run);
         on_progress(Progress::Ran(&mut self.summary));
         Ok(())
@@ -533,28 +542,20 @@ impl Campaign {
         if summary.runs.is_empty() && !self.abandoned.is_empty() {
             summary.add(self.abandoned.remove(0));
         }
-        for (at, cell) in self.cells.iter().enumerate() {
-            let name = &cell.summary.name;
+        summary.abandoned += self.abandoned.len() as u64;
+        for (at, cell) in self.cells.iter_mut().enumerate() {
+            cell.describe(summary);
             let is_out_of_time = self.is_late || self.sequence.is_closed(at);
-            let untried = match &cell.planner {
-                Some(planner) => {
-                    for remark in planner.remarks() {
-                        summary.remarks.push(summary.about(name, &remark));
-                    }
-                    planner.untried(is_out_of_time)
-                }
-                None => {
-                    let runs = summary.runs.iter().filter(|run| run.cell == *name);
-                    Untried::of_fixed(&cell.plan, runs, is_out_of_time)
-                }
-            };
-            summary.untried.insert(name.clone(), untried);
-        }
-        if !self.abandoned.is_empty() {
-            summary.remarks.push(format!(
-                "not counted: {} that the campaign's end stopped without a verdict",
-                amount(self.abandoned.len() as u64, "run")
-            ));
+            if let Some(budget) = &mut summary.budget {
+                budget.is_out_of_time |= is_out_of_time;
+            }
+            // A count of runs or a choice of scenarios asks for no more faults than they have.
+            let is_free = !(cell.planner.iter()).any(|it| it.space.has_named_scenarios());
+            let untried = summary
+                .untried
+                .entry(cell.summary.name.clone())
+                .or_default();
+            untried.allowed_percent = (is_out_of_time && is_free).then_some(THIN_PERCENT);
         }
         if summary.runs.is_empty() && !summary.unfinished {
             let time_ms = self.rules.time_ms;

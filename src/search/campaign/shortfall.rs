@@ -3,40 +3,32 @@
 use checkers::Verdict;
 
 use super::Summary;
+use super::coverage::Coverage;
 use crate::exit::Exit;
 use crate::notice::UnavailableFault;
 use crate::plan::images::Booted;
 use crate::search::run_summary::RunSummary;
+use crate::units::{amount, listed};
 
-const UNFINISHED: &str = "the campaign has not ended: the same command with --resume continues it";
+/// A cell has shown little if a larger share of its kinds of faults never took effect.
+pub(super) const THIN_PERCENT: u64 = 50;
+const NAMED_MAX: usize = 3;
 
 impl Summary {
-    /// Says that the campaign has not ended, or else what its cells could not test.
-    pub(crate) fn caveats(&self) -> Vec<String> {
-        if self.unfinished {
-            return vec![UNFINISHED.to_owned()];
-        }
-        let cells = self.by_cell();
-        let gaps = cells.iter().filter_map(|(it, runs)| self.gap(it, runs));
-        gaps.chain(self.low_coverage()).collect()
+    /// Says what a cell of a finished campaign could not test.
+    pub(crate) fn caveats(&self, cell: &str, runs: &[&RunSummary]) -> Vec<String> {
+        let thin = self.thin(cell, runs).map(|(_, text)| text);
+        let all = self.gap(cell, runs).into_iter().chain(thin);
+        all.filter(|_| !self.unfinished).collect()
     }
 
     /// Describes what could not be tested in a cell, and what the user has not agreed to do without. No
     /// share of undecided runs covers that.
     fn gap(&self, cell: &str, runs: &[&RunSummary]) -> Option<String> {
-        let exercised = self.exercised(cell);
-        let unavailable = runs.iter().flat_map(|run| &run.unavailable);
-        let lacking = unavailable.filter(|fault| !exercised.contains(&fault.kind));
-        let (why, hint) = UnavailableFault::objection(lacking)
+        let refused = Coverage::of(self, cell, runs).refused;
+        let (why, hint) = UnavailableFault::objection(refused.iter())
             .or_else(|| (runs.iter().flat_map(|run| &run.images)).find_map(Booted::objection))?;
         Some(self.about(cell, &format!("{why} (hint: {hint})")))
-    }
-
-    /// Says which cells exercised few of their faults.
-    pub(super) fn low_coverage(&self) -> Vec<String> {
-        let cells = self.by_cell();
-        let thin = cells.iter().filter_map(|(it, runs)| self.thin(it, runs));
-        thin.map(|(_, text)| text).collect()
     }
 
     /// Describes a cell that passed with few of its faults, and returns whether that is too few.
@@ -49,16 +41,31 @@ impl Summary {
         {
             return None;
         }
-        let untried = self.untried.get(cell)?;
-        let exercised = self.exercised(cell).len();
-        let (is_too_thin, text) = untried.judge(runs.len(), exercised, self.elapsed_ms)?;
-        Some((is_too_thin, self.about(cell, &text)))
+        let faults = Coverage::of(self, cell, runs).faults;
+        let (mut idle, (done, all)) = (faults.missed(), faults.share());
+        let exceeds = |percent: &u64| 100 * idle.len() as u64 > percent.saturating_mul(all as u64);
+        let exceeded = self.untried.get(cell)?.allowed_percent.filter(exceeds);
+        let policy = match exceeded {
+            Some(percent) => format!(
+                "; --untried allows {percent} % to have none (hint: at this pace, all need about {})",
+                self.options_for((done, all))
+            ),
+            None if exceeds(&THIN_PERCENT) => String::new(),
+            None => return None,
+        };
+        idle.sort_by_key(|name| name.parse::<faults::kinds::Kind>().ok());
+        let text = format!(
+            "low coverage: in {}, only {done} of {all} fault types took effect (not {}){policy}",
+            amount(runs.len() as u64, "run"),
+            listed(&idle, NAMED_MAX)
+        );
+        Some((exceeded.is_some(), self.about(cell, &text)))
     }
 
     /// Returns why a cell with these runs has shown too little, and the exit code for that.
     pub(crate) fn shortfall(&self, cell: &str, runs: &[&RunSummary]) -> Option<(Exit, String)> {
         if self.unfinished {
-            return Some((Exit::NotRun, UNFINISHED.to_owned()));
+            return Some((Exit::NotRun, "the campaign has not ended".to_owned()));
         }
         let undecided = self.undecided(cell, runs);
         if undecided

@@ -9,10 +9,13 @@ use checkers::Verdict;
 use faults::scenario::State;
 use serde::{Deserialize, Serialize};
 
+use super::budget::Budget;
 use super::cell::Build;
 use super::cluster_states::ClusterStates;
+use super::coverage::{Coverage, Reach, Untried};
 use super::problem::{Inherited, Problem};
-use super::{Doubt, Failure, Reach, Shard, Untried, grouping};
+use super::scope::Scope;
+use super::{Doubt, Failure, Shard, grouping};
 use crate::exit::Exit;
 use crate::migrate;
 use crate::plan::accepted::Accepted;
@@ -53,6 +56,9 @@ pub(crate) struct Summary {
     /// Those campaigns.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub parts: Vec<Part>,
+    /// The shards that the merge lacks, or that did not finish.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) lacking_shards: Vec<Shard>,
     /// The seed from which the runs' seeds are drawn.
     #[serde(default)]
     pub seed: u64,
@@ -63,6 +69,12 @@ pub(crate) struct Summary {
     pub jobs: u64,
     /// How many runs were asked for, over all shards.
     pub runs_asked: u64,
+    /// The time that it was given. In a merge, the longest of its shards.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) budget: Option<Budget>,
+    /// How many runs its end stopped before they had a verdict. They are not among `runs`.
+    #[serde(default)]
+    pub(crate) abandoned: u64,
     /// The share of undecided runs that is tolerated.
     #[serde(default)]
     pub undecided_percent: f64,
@@ -75,6 +87,9 @@ pub(crate) struct Summary {
     pub cells: Vec<CellSummary>,
     /// The systems and versions of the campaign that this one was compared with.
     pub against: Option<String>,
+    /// When that campaign began.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) against_began: Option<String>,
     /// The problems, the most urgent first. They are derived from `runs` and `inherited`.
     #[serde(default)]
     pub(crate) groups: Vec<Problem>,
@@ -93,7 +108,10 @@ pub(crate) struct Summary {
     /// Notes, e.g. on measured timings.
     #[serde(default)]
     pub remarks: Vec<String>,
-    /// What no run reached, by cell.
+    /// What each cell can test.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) scope: BTreeMap<String, Scope>,
+    /// What no run reached, by cell. It is derived from `scope` and `runs`.
     #[serde(default)]
     pub untried: BTreeMap<String, Untried>,
     /// The states that the runs reached or were after, by cell.
@@ -149,12 +167,18 @@ pub(crate) struct Part {
     pub shard: Option<Shard>,
     /// Its seed.
     pub seed: u64,
+    /// The version of Whitewater that ran it.
+    #[serde(default)]
+    pub whitewater: String,
     /// When it began.
     pub began: String,
     /// How long it took, in milliseconds.
     pub elapsed_ms: u64,
     /// Whether it was under way, stopped or killed.
     pub unfinished: bool,
+    /// How many runs were asked for, over all shards.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub runs_asked: Option<u64>,
     /// How many runs it made.
     pub runs: u64,
     /// How many of them were invalid.
@@ -170,9 +194,11 @@ impl Part {
         Part {
             shard: summary.shard,
             seed: summary.seed,
+            whitewater: summary.whitewater.clone(),
             began: summary.began.clone(),
             elapsed_ms: summary.elapsed_ms,
             unfinished: summary.unfinished,
+            runs_asked: Some(summary.runs_asked),
             runs: summary.runs.len() as u64,
             invalid: invalid.count() as u64,
         }
@@ -222,6 +248,14 @@ impl Summary {
         Ok(summary)
     }
 
+    /// Returns the campaigns that were merged into it, or else itself.
+    pub(crate) fn all_parts(&self) -> Vec<Part> {
+        match self.parts.is_empty() {
+            true => vec![Part::of(self)],
+            false => self.parts.clone(),
+        }
+    }
+
     fn group(&mut self) {
         self.groups = grouping::problems(self);
         self.failures = Failure::all(self);
@@ -248,6 +282,7 @@ impl Summary {
     /// Marks the failures of an earlier campaign as known.
     pub(crate) fn compare(&mut self, earlier: &Summary) {
         self.against = Some(earlier.versions()).filter(|it| !it.is_empty());
+        self.against_began = Some(earlier.began.clone());
         for cell in &self.cells {
             if let Some(states) = earlier.cluster_states.get(&cell.name) {
                 self.cluster_states
@@ -275,14 +310,6 @@ impl Summary {
                 }
                 None => self.inherited.push(other),
             }
-        }
-    }
-
-    /// Returns the verdict for people. One that rests on accepted problems is not plainly valid.
-    pub(crate) fn status(&self) -> &'static str {
-        match self.verdict {
-            Verdict::Valid if self.runs.iter().any(|run| !run.accepted.is_empty()) => "accepted",
-            verdict => verdict.as_str(),
         }
     }
 
@@ -338,6 +365,20 @@ impl Summary {
         cells
     }
 
+    /// Leaves out the cells of an earlier release's unfinished campaign, which do not tell.
+    fn find_untried(&self) -> BTreeMap<String, Untried> {
+        let of_cell = |(cell, runs): (&str, Vec<&RunSummary>)| {
+            let (stored, coverage) = (self.untried.get(cell), Coverage::of(self, cell, &runs));
+            let untried = Untried {
+                scenarios: coverage.scenarios.missed().into_iter().collect(),
+                faults: coverage.faults.missed().into_iter().collect(),
+                allowed_percent: stored.and_then(|it| it.allowed_percent),
+            };
+            (stored.is_some() || self.scope.contains_key(cell)).then(|| (cell.to_owned(), untried))
+        };
+        self.by_cell().into_iter().filter_map(of_cell).collect()
+    }
+
     /// Derives counts, verdict and exit code from the runs.
     pub(crate) fn conclude(&mut self) {
         let lacking = self
@@ -360,6 +401,7 @@ impl Summary {
         let cells = self.by_cell().into_iter();
         let states = cells.map(|(cell, runs)| (cell.to_owned(), Reach::of(&runs)));
         self.states = states.filter(|(_, states)| !states.is_empty()).collect();
+        self.untried = self.find_untried();
         self.group();
 
         let invalid = (self.runs.iter()).find(|run| run.fails_campaign());

@@ -65,7 +65,7 @@ fn copy_for(audience: Audience, from: &Path, to: &Path) -> io::Result<()> {
 }
 
 /// Points the last lines of a stored text report at the copy, or drops them if there is none.
-fn readdressed(text: &str, copy: Option<&PathBuf>) -> String {
+pub(crate) fn readdressed(text: &str, copy: Option<&PathBuf>) -> String {
     let line = |line: &str| {
         let label = line.get(..8).unwrap_or_default();
         let value = match label {

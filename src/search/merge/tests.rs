@@ -3,9 +3,9 @@ use checkers::Verdict;
 use super::*;
 use crate::exit::Exit;
 use crate::plan::format::Plan;
+use crate::report::campaign::markdown;
+use crate::report::campaign::tests::{text, view, xml};
 use crate::search::campaign::CellSummary;
-use crate::search::campaign::junit;
-use crate::search::campaign::report;
 use crate::search::run_summary::RunSummary;
 use crate::search::signature::Signature;
 
@@ -67,10 +67,7 @@ fn a_merge_is_valid_only_if_complete() {
     ] {
         let all = join(parts.into_iter().cloned().collect());
         assert_eq!((all.runs.len(), all.reason.as_deref()), (runs, reason));
-        assert_eq!(
-            junit::render(&all).unwrap().contains("<error"),
-            reason.is_some()
-        );
+        assert_eq!(xml(&all).contains("<error"), reason.is_some());
     }
 }
 
@@ -126,14 +123,14 @@ fn a_failure_stays_known_over_a_night_without_it() {
 fn hostile_text_forges_no_line_or_markup() {
     let summary = shard("", "a<img>|\n::stop::%");
     assert_eq!(
-        report::annotations(&summary),
+        markdown::annotations(&view(&summary)),
         [
-            "::error title=NEW <img>|\\n%3A%3Astop%3A%3A%25::1 of 1 in a; not explained: the campaign made no \
-             experiments (hint: whitewater explain RUN-DIR)"
+            "::error title=NEW <img>|\\n%3A%3Astop%3A%3A%25::1 of 1 runs of a; not explained: the campaign made no \
+             experiments"
         ]
     );
-    assert!(report::markdown(&summary).contains("| \\<img>\\|\\\\n"));
-    assert!(!report::render(&summary).contains("\n::"));
+    assert!(markdown::render(&view(&summary)).contains("** \\<img>\\|\\\\n"));
+    assert!(!text(&summary).contains("\n::"));
 }
 
 #[test]
@@ -146,21 +143,26 @@ fn the_first_releases_summary_is_read() {
     std::fs::create_dir(folder.path().join("run-4")).unwrap();
     let read = baseline(folder.path().to_str().unwrap()).unwrap().unwrap();
     assert_eq!(
-        (read.exit, read.groups[0].describe()),
-        (Exit::Violation, "1 of 1 in db/kv".to_owned())
+        (read.exit, view(&read).problems[0].extent.clone()),
+        (Exit::Violation, "1 of 1 runs of db/kv".to_owned())
     );
     assert_eq!(read.failures[0].folder, Some(folder.path().join("run-4")));
 }
 
 #[test]
 fn a_fault_is_untried_only_if_no_shard_exercised_it() {
-    let parts = [("1/2", ["kill", "pause"]), ("2/2", ["loss", "pause"])].map(|(name, idle)| {
+    let parts = [("1/2", "loss", "kill"), ("2/2", "kill", "loss")].map(|(name, done, idle)| {
         let mut part = shard(name, "a. b.");
-        part.untried.entry("a".to_owned()).or_default().faults = idle.map(String::from).into();
+        part.runs[0].exercised = vec![done.to_owned()];
+        part.untried.entry("a".to_owned()).or_default().faults =
+            [idle, "pause"].map(String::from).into();
         part
     });
-    let text = report::render(&join(parts.into()));
-    assert!(text.contains("a: faults not exercised: pause\n"), "{text}");
+    let text = text(&join(parts.into()));
+    assert!(
+        text.contains("a: faults never exercised: pause\n"),
+        "{text}"
+    );
 }
 
 /// A shard of `hour` o'clock with these options. Its seed is 1, unless they name one.
@@ -248,9 +250,9 @@ fn an_unfinished_campaign_is_valid_in_no_report() {
         summary.unfinished = true;
         summary.conclude();
         assert_eq!(summary.exit, exit);
-        assert!(report::render(&summary).starts_with("the campaign has not ended"));
-        assert!(!report::markdown(&summary).starts_with("## Whitewater: valid"));
-        assert!(junit::render(&summary).unwrap().contains("<error"));
+        assert!(view(&summary).headline.reason.starts_with("cut short"));
+        assert!(!markdown::render(&view(&summary)).starts_with("## Whitewater: valid"));
+        assert!(xml(&summary).contains("<error"));
     }
 }
 
@@ -267,12 +269,13 @@ fn a_policy_decides_on_a_night_that_showed_little() {
         assert_eq!(part.exit, Exit::Valid, "a shard alone is not checked");
         part
     };
-    let little = "a: low coverage: in 2 runs, 2 of 3 fault types never took effect (kill, pause)";
-    for (second, stored, typed, exit, first_line) in [
+    let little =
+        "a: low coverage: in 2 runs, only 1 of 3 fault types took effect (not kill, pause)";
+    for (second, stored, typed, exit, warning) in [
         ("partition", Some(50), None, Exit::Undecided, little),
         ("partition", Some(50), Some(100.0), Exit::Valid, little),
         ("partition", None, None, Exit::Valid, little),
-        ("kill", Some(50), None, Exit::Valid, "4 runs made"),
+        ("kill", Some(50), None, Exit::Valid, ""),
         ("kill", None, Some(0.0), Exit::Undecided, "a: low coverage"),
     ] {
         let mut all = join(vec![
@@ -280,12 +283,15 @@ fn a_policy_decides_on_a_night_that_showed_little() {
             part("2/2", &[second], stored),
         ]);
         all.allow_untried(typed);
-        let (text, xml) = (report::render(&all), junit::render(&all).unwrap());
+        let (text, xml) = (text(&all), xml(&all));
         assert_eq!(
             (all.exit, xml.contains("<error")),
             (exit, exit != Exit::Valid)
         );
-        assert!(text.starts_with(first_line), "{text}");
+        assert!(
+            text.contains(warning) && text.contains("low coverage") != warning.is_empty(),
+            "{text}"
+        );
     }
 }
 
@@ -371,7 +377,7 @@ fn no_tolerance_covers_what_no_shard_could_test() {
         second.runs[0].exercised = vec![elsewhere.to_owned()];
         (first.undecided_percent, second.undecided_percent) = (100.0, 100.0);
         let all = join(vec![first, second]);
-        let (text, xml) = (report::render(&all), junit::render(&all).unwrap());
+        let (text, xml) = (text(&all), xml(&all));
         assert_eq!(
             all.exit,
             said.map_or(Exit::Valid, |_| Exit::Undecided),

@@ -6,7 +6,8 @@ use std::path::Path;
 
 use basics::{Error, Result};
 
-use crate::search::campaign::{RUNS_UNLIMITED, SUMMARY_FILE, Summary, junit, report};
+use crate::report::campaign::{View, junit, markdown};
+use crate::search::campaign::{RUNS_UNLIMITED, SUMMARY_FILE, Summary};
 use crate::store::output::{Output, Outputs};
 
 /// A report shows what it is within this many bytes.
@@ -33,7 +34,9 @@ impl Reports {
             "the command that began at {} has given no result",
             summary.began
         )];
-        reports.write_those(&summary, |it| !it.is_stream() && it.name().exists());
+        summary.conclude();
+        let view = View::inside(&summary, Path::new(""), false);
+        reports.write_those(&view, |it| !it.is_stream() && it.name().exists());
         Ok(reports)
     }
 
@@ -76,19 +79,19 @@ impl Reports {
     }
 
     /// Writes the reports of a campaign that has not ended. The last write reports errors.
-    pub(crate) fn preview(&self, summary: &Summary) {
-        for error in self.write_those(summary, |it| !it.is_stream()) {
+    pub(crate) fn preview(&self, view: &View<'_>) {
+        for error in self.write_those(view, |it| !it.is_stream()) {
             tracing::debug!(%error, "failed to write the preview of a report");
         }
     }
 
     /// Writes the reports. Returns what went wrong.
-    pub(crate) fn write(&self, summary: &Summary) -> Vec<Error> {
-        self.write_those(summary, |_| true)
+    pub(crate) fn write(&self, view: &View<'_>) -> Vec<Error> {
+        self.write_those(view, |_| true)
     }
 
-    fn write_those(&self, summary: &Summary, is_due: fn(&&Output) -> bool) -> Vec<Error> {
-        let xml = || junit::render(summary).map_err(Error::failed);
+    fn write_those(&self, view: &View<'_>, is_due: fn(&&Output) -> bool) -> Vec<Error> {
+        let xml = || junit::render(view).map_err(Error::failed);
         let written = [
             self.junit
                 .as_ref()
@@ -97,7 +100,7 @@ impl Reports {
             self.page
                 .as_ref()
                 .filter(is_due)
-                .map(|it| it.write(report::markdown(summary))),
+                .map(|it| it.write(markdown::render(view))),
         ];
         Vec::from_iter(written.into_iter().flatten().filter_map(Result::err))
     }

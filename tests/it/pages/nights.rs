@@ -11,7 +11,7 @@ use crate::serve::Server;
 use crate::support::{command, store, text, whitewater};
 
 /// Writes a shard of the night of that day, with a valid run and an invalid one for each cause.
-fn shard(store: &Path, day: u64, index: u64, causes: &[&str]) {
+pub(crate) fn shard(store: &Path, day: u64, index: u64, causes: &[&str]) {
     let folder = store.join(format!("{day}/campaign-{day}-{index}"));
     fs::create_dir_all(&folder).unwrap();
     let run = |seed: u64, verdict: &str| {
@@ -53,7 +53,7 @@ fn shard(store: &Path, day: u64, index: u64, causes: &[&str]) {
 }
 
 /// Writes two nights of two shards each. Only the second is merged.
-fn two_nights(store: &Path) {
+pub(crate) fn two_nights(store: &Path) {
     shard(store, 10, 1, &["restart"]);
     shard(store, 10, 2, &["race"]);
     shard(store, 11, 1, &["restart"]);
@@ -66,6 +66,17 @@ fn two_nights(store: &Path) {
         String::from_utf8_lossy(&merge.stdout).contains("merged/report.html"),
         "{merge:?}"
     );
+}
+
+#[track_caller]
+fn assert_fits_a_phone(browser: &mut Browser, selector: &str) {
+    let size = json!({ "width": 390, "height": 800, "deviceScaleFactor": 1, "mobile": false });
+    browser.call("Emulation.setDeviceMetricsOverride", size);
+    let edges = format!(
+        "[...document.querySelectorAll({selector:?})].map((it) => it.getBoundingClientRect().right)"
+    );
+    let widest = browser.eval(&format!("Math.max(document.body.scrollWidth, ...{edges})"));
+    assert!(widest.as_f64().unwrap() <= 390.0, "{widest}");
 }
 
 #[test]
@@ -81,29 +92,39 @@ fn the_page_of_a_merge_has_its_failures_its_coverage_and_its_shards() {
         &mut browser,
         &[
             ("h1", "db v11 invalid"),
+            ("#outcome", "3 problems: 1 NEW, 1 KNOWN, 1 QUIET"),
+            ("#totals", "compared with db v10 of 2026-01-10 00:01"),
+            ("#open", "NEW <b>power-loss 1 of 5 runs of db/kv"),
             (
-                "#outcome",
-                "Yes. Distinct failures: 1 new, 1 seen before, 1 not reproduced",
+                "#open",
+                "KNOWN <b>restart 2 of 5 runs of db/kv; since 2026-01-10",
             ),
-            ("#outcome", "<b>restart, in 2 of 5 runs"),
-            ("#effort", "1 of 2 types of fault took effect"),
-            ("#step", "Fix the first failure"),
-            (".facts", "compared withdb v10"),
+            ("#open .command", "whitewater replay F1"),
+            ("#open .text", "its <i>report"),
+            ("#closed", "QUIET <b>race last seen 2026-01-10"),
+            ("#effort", "1 of 2 fault types took effect"),
+            ("#step", "Fix the first problem"),
             (
-                "#failures",
-                "NEW<b>power-lossdb/kv1 of 5 runs2026-01-11seed 4",
+                "#coverage",
+                "faults exercised, 1 of 2kill ×5 faults never exercisedpause",
             ),
-            ("#failures", "KNOWN<b>restartdb/kv2 of 5 runs2026-01-10"),
-            ("#failures", "QUIET<b>racedblast seen 2026-01-10"),
-            ("#failures pre", "its <i>report"),
-            ("#coverage", "faultskill ×5 pause"),
-            ("#coverage", "scenariosfailover ×5 split-vote"),
-            ("#coverage", "statesleader-changed 5 attempts"),
-            ("#coverage", "assertionsa snapshot ×4 a merge"),
-            ("#shards", "2/22026-01-11 00:021m 1s1132"),
+            (
+                "#coverage",
+                "1 of 2failover ×5 scenarios never runsplit-vote",
+            ),
+            ("#coverage", "leader-changed (5 attempts)"),
+            (
+                "#coverage",
+                r#""a snapshot" ×4 assertions never reached"a merge""#,
+            ),
+            (
+                "#shards",
+                "2/2 3 runs in 1m 1s, 2 invalid began 2026-01-11 00:02",
+            ),
         ],
     );
-    browser.follow("#failures a");
+    assert_fits_a_phone(&mut browser, "#open a, .command, #outcome, #runs li");
+    browser.follow("#open a");
     browser.until("location.pathname.endsWith('/moved/F1/report.html') && document.body?.textContent === 'power-loss'");
 }
 
@@ -140,8 +161,8 @@ fn runs_lists_campaigns_and_their_runs_at_the_time_when_they_ran() {
     ];
     assert_eq!(Vec::from_iter(rows), expected, "{listed}");
     listed.says(&[
-        "shard 2/2 with 3 runs, 2 invalid",
-        "merge with 5 runs, 3 invalid",
+        "shard 2/2 with 3 runs: 2 problems: 2 NEW",
+        "merge with 5 runs: 3 problems: 1 NEW, 1 KNOWN, 1 QUIET",
     ]);
 }
 
@@ -162,26 +183,39 @@ fn serve_opens_on_the_nights_with_the_history_of_each_failure() {
     shows(
         &mut browser,
         &[
-            ("#history", "NEW<b>power-loss2026-01-111 of 50"),
-            ("#history", "KNOWN<b>restart2026-01-102 of 51 of 4"),
-            ("#history", "QUIET<b>race2026-01-1001 of 4"),
+            (
+                "#history",
+                "NEW <b>power-lossfirst seen 2026-01-11NEW1 of 50",
+            ),
+            (
+                "#history",
+                "KNOWN <b>restartfirst seen 2026-01-10KNOWN2 of 5NEW1 of 4",
+            ),
+            (
+                "#history",
+                "QUIET <b>racefirst seen 2026-01-10QUIETNEW1 of 4",
+            ),
         ],
     );
+    assert_fits_a_phone(&mut browser, "#nights li, #entries li");
     // The first night was never merged.
     let night = browser.eval("document.querySelectorAll('#nights a')[1].href");
     browser.go(night.as_str().unwrap());
     shows(
         &mut browser,
-        &[("h1", "db v10 invalid"), ("#outcome", "2 new")],
+        &[("h1", "db v10 invalid"), ("#outcome", "2 NEW")],
     );
-    let example = browser.eval("document.querySelector('#failures a').href");
+    let example = browser.eval("document.querySelector('#open a').href");
     browser.go(example.as_str().unwrap());
     assert_eq!(browser.text("body"), "restart");
 
-    browser.go(&format!("http://{address}/?cause=race"));
+    browser.go(night.as_str().unwrap());
+    browser.follow("nav a");
+    browser.follow("a[href^='?cause=race']");
+    assert_eq!(browser.eval("scrollY > 0"), true);
     shows(
         &mut browser,
-        &[("body", "10/campaign-10-2/ archive shard 2/2 with 2 runs")],
+        &[("#entries", "10/campaign-10-2/ archiveshard 2/2 with 2 runs")],
     );
     assert!(!browser.text("#history").contains("restart"));
 }

@@ -4,6 +4,7 @@ use checkers::Verdict;
 
 use super::*;
 use crate::judge::diagnosis::Diagnosis;
+use crate::report::campaign::tests::view;
 use crate::search::run_summary::{DISK_CONTROLS, Study};
 use crate::search::signature::Signature;
 use crate::search::stage::Stage;
@@ -329,7 +330,11 @@ fn an_unfinished_campaign_has_just_the_plans_that_its_summary_names() {
         summary.add(run);
         summary.conclude();
         assert!(summary.unfinished);
-        assert!(crate::search::campaign::report::save(&summary, folder.path()).is_empty());
+        assert!(
+            crate::report::campaign::save(&summary, folder.path(), true)
+                .1
+                .is_empty()
+        );
         let files = std::fs::read_dir(folder.path().join("plans")).unwrap();
         let files = files.map(|file| file.unwrap().file_name().into_string().unwrap());
         assert_eq!(Vec::from_iter(files), [summary.groups[0].plan_name()]);
@@ -341,7 +346,7 @@ fn an_unfinished_campaign_has_just_the_plans_that_its_summary_names() {
 #[test]
 fn a_plan_that_cannot_confirm_a_fix_says_so_while_its_bug_is_there() {
     let warns = |summary: &Summary| {
-        let details = summary.groups[0].details().concat();
+        let details = view(summary).problems[0].details.concat();
         details.contains("too rarely to confirm a fix")
     };
     let mut rare = explained("lost-write", &[]);

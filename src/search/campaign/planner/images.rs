@@ -33,7 +33,6 @@ const SEARCHED_PER_BOOTING: u64 = 4;
 /// What a campaign's choice of runs needs to know about images.
 #[derive(Debug, Default)]
 pub(super) struct Images {
-    pub has_recorded: bool,
     pub has_lost_power: bool,
     /// Whether a run has found that no image can be judged.
     has_obstacle: bool,
@@ -46,7 +45,6 @@ impl Images {
     pub(crate) fn learn(&mut self, run: &RunSummary) {
         self.searched_ms = self.searched_ms.saturating_add(run.elapsed_ms);
         if let Some(booted) = &run.images {
-            self.has_recorded |= booted.recorded.images > 0;
             self.has_lost_power |= booted.has_lost_power;
             self.has_obstacle |= booted.obstacle.is_some();
         }
@@ -100,11 +98,9 @@ impl Planner {
         Some(format!("no crash images: {why}"))
     }
 
-    /// Returns whether the campaign could have booted images, and has not.
-    pub(super) fn lacks_images(&self) -> bool {
+    pub(super) fn can_boot_images(&self) -> bool {
         (self.space.names_images() || self.may_draw_images())
             && self.space.base.why_no_images().is_none()
-            && !self.lessons.images.has_recorded
     }
 
     /// Draws a run to record: the tour, and in turn with it a walk, or else faults at fixed times.

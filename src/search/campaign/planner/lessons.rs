@@ -1,4 +1,4 @@
-//! What the runs of a cell have tried and shown. Later runs go for the rest, and the summary names it.
+//! What the runs of a cell have tried and shown. Later runs go for the rest.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -18,10 +18,10 @@ use super::strategies::PADDING_BYTES;
 use crate::notes::Note;
 use crate::notes::ending::LargeValues;
 use crate::plan::format::Plan;
+use crate::plan::scenarios::NOMINAL_ELECTION_MS;
 use crate::search::attempts::{Attempts, tries_of};
-use crate::search::campaign::Untried;
 use crate::search::campaign::crash_points::CrashPoints;
-use crate::search::campaign::untried::THIN_PERCENT;
+use crate::search::campaign::scope::{self, Prospect, Scope};
 use crate::search::instrumentation::Instrumentation;
 use crate::search::run_summary::RunSummary;
 
@@ -30,8 +30,6 @@ const KIND_TRIES_MAX: u64 = 4;
 
 #[derive(Debug, Default)]
 pub(in crate::search::campaign) struct Lessons {
-    /// The names of the scenarios that have begun.
-    played: BTreeSet<String>,
     /// The kinds of faults that have taken effect, and the runs that were drawn with each.
     pub(super) exercised: BTreeSet<Kind>,
     kinds: Attempts<Kind>,
@@ -67,7 +65,6 @@ impl Lessons {
 
     pub(super) fn learn(&mut self, run: &RunSummary) {
         self.exercised.extend(run.exercised_kinds());
-        self.played.extend(run.scenario_names().map(String::from));
         if run.scenarios.first() == Some(&Scenario::Walk) {
             self.walked.extend(run.states.keys());
         }
@@ -114,9 +111,6 @@ impl Planner {
         let list = |names: Vec<&str>| Some(names.join(", ")).filter(|it| !it.is_empty());
         let hopeless = space.wanted.iter().copied();
         let hopeless = hopeless.filter(|it| self.is_hopeless(*it) && space.can_play(*it));
-        // They are too many for a short campaign, so they do not count against its coverage.
-        let idle = space.walks_kinds.difference(&lessons.exercised).copied();
-        let idle = idle.filter(|kind| space.base.faults.kinds.contains_key(kind));
         let has_lost_power =
             lessons.exercised.contains(&Kind::PowerLoss) || lessons.images.has_lost_power;
         let may_miss_names = lessons.has_ordered_disks
@@ -138,8 +132,6 @@ impl Planner {
                 "a missing fsync of a directory may go unseen: as on ext4, the fsync of a file could make names durable \
                  (hint: --disk strict)".into()
             }),
-            list(idle.map(Kind::name).collect())
-                .map(|names| format!("further faults of walks, not exercised: {names}")),
         ];
         (space.remarks.iter().cloned())
             .chain(space.unasked.remarks())
@@ -148,22 +140,49 @@ impl Planner {
             .collect()
     }
 
-    /// Returns what no run reached. A count of runs or a choice of scenarios asks for no more, so a
-    /// limit applies only if the time ran out, and to freely drawn faults.
-    pub(in crate::search::campaign) fn untried(&self, is_out_of_time: bool) -> Untried {
-        let (space, lessons) = (&self.space, &self.lessons);
-        let built_in = crate::plan::scenarios::built_in()
-            .filter(|it| space.wanted.contains(it) && space.can_play(*it));
-        let files = space.files.iter().map(|file| file.name.clone());
-        let names = built_in.map(String::from).chain(files);
-        let idle = (space.base.faults.kinds.keys())
-            .filter(|kind| !lessons.exercised.contains(kind) && !space.walks_kinds.contains(kind));
-        Untried {
-            scenarios: (names.filter(|name| !lessons.played.contains(name)))
-                .chain(self.lacks_images().then(|| Scenario::CrashImages.into()))
-                .collect(),
-            faults: idle.map(|kind| kind.name().to_owned()).collect(),
-            allowed_percent: (is_out_of_time && space.named.is_empty()).then_some(THIN_PERCENT),
+    /// Returns what it can draw. It is asked before any run has narrowed the faults to the machine's.
+    pub(in crate::search::campaign) fn scope(&self) -> Scope {
+        let space = &self.space;
+        let wanted = space.wanted.iter().copied();
+        let scenarios = wanted.filter(|it| *it != Scenario::Custom && space.can_play(*it));
+        let mut kinds = BTreeSet::from_iter(space.base.faults.kinds.keys().copied());
+        if !space.named.is_empty() && !space.wanted.is_empty() {
+            kinds.retain(|kind| scenarios.clone().any(|it| it.uses(*kind)));
         }
+        let schedules =
+            (space.files.iter()).filter_map(|it| it.draw(NOMINAL_ELECTION_MS, &mut |_| 0).ok());
+        kinds.extend(
+            schedules
+                .flat_map(|it| it.faults)
+                .map(|fault| fault.action.kind()),
+        );
+        let mut faults = scope::all(&kinds, Prospect::Planned);
+        faults.extend(scope::all(&kinds & &space.walks_kinds, Prospect::InWalks));
+        let built_in = scenarios.filter(|it| *it != Scenario::CrashImages);
+        let built_in = built_in.chain(self.can_boot_images().then_some(Scenario::CrashImages));
+        let files = space.files.iter().map(|file| file.name.clone());
+        Scope {
+            faults,
+            scenarios: scope::all(built_in.map(String::from).chain(files), Prospect::Planned),
+            ..Scope::default()
+        }
+    }
+
+    /// Takes out of its scope what it has given up, since no election timeout could be measured.
+    pub(in crate::search::campaign) fn narrow(&self, scope: &mut Scope) {
+        let wanted = &self.space.wanted;
+        let is_dropped = |it| it != Scenario::CrashImages && !wanted.contains(&it);
+        for (name, prospect) in &mut scope.scenarios {
+            if *prospect == Prospect::Planned && name.parse().is_ok_and(is_dropped) {
+                *prospect = Prospect::Unsupported;
+            }
+        }
+        let of_walks = scope
+            .faults
+            .values_mut()
+            .filter(|it| **it == Prospect::InWalks);
+        of_walks
+            .filter(|_| wanted.is_empty())
+            .for_each(|it| *it = Prospect::Unsupported);
     }
 }

@@ -213,6 +213,10 @@ impl Space {
         ))
     }
 
+    pub(crate) fn has_named_scenarios(&self) -> bool {
+        !self.named.is_empty()
+    }
+
     pub(super) fn names_images(&self) -> bool {
         self.named.contains(&Scenario::CrashImages)
     }

@@ -139,7 +139,7 @@ fn retest(
     // In a changed program, a run that was not compared with the earlier ones shows nothing.
     let is_alike = !retest.changed && (retest.failed > 0 || !past.has_changed);
     for run in &mut runs {
-        run.cell.clone_from(&cell.name);
+        (run.cell, run.rerun_of) = (cell.name.clone(), Some(problem.id.clone()));
         if is_alike && matches!(goal(plan).shown_by(run), Shown::Failure(_)) {
             // It may have ended just after the time.
             (run.reproduces, retest.failed) = (Some(problem.id.clone()), retest.failed.max(1));

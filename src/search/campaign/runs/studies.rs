@@ -149,7 +149,7 @@ impl Campaign {
     pub(super) fn note_study(&mut self, on_progress: &mut dyn FnMut(Progress<'_>)) {
         self.summary.elapsed_ms = self.elapsed_ms();
         self.summary.conclude();
-        on_progress(Progress::Replayed(&self.summary));
+        on_progress(Progress::Changed(&self.summary));
     }
 }
 

@@ -2,9 +2,10 @@ use super::*;
 use crate::exit::Exit;
 use crate::judge::outcome::Outcome;
 use crate::plan::parse_options;
+use crate::report::campaign::save;
+use crate::report::campaign::tests::{text as render, xml};
 use crate::search::campaign::planner::Unasked;
-use crate::search::campaign::report::{render, save};
-use crate::search::campaign::{Planner, RUNS_UNLIMITED, junit};
+use crate::search::campaign::{Planner, RUNS_UNLIMITED};
 use crate::search::signature::Signature;
 use crate::store::RunFolder;
 
@@ -291,8 +292,8 @@ fn an_unwritable_store_still_gives_a_summary_and_junit() {
     let campaign = Campaign::of_cell(Cell::new(Plan::default(), None), 5, rules);
     let (summary, error) = campaign.run(file.path(), &Interrupt::default(), &mut |_| {});
     assert!(error.is_some() && render(&summary).contains("1 of 5 runs"));
-    assert_eq!(save(&summary, file.path()).len(), 3);
-    let xml = crate::search::campaign::junit::render(&summary).unwrap();
+    assert_eq!(save(&summary, file.path(), false).1.len(), 3);
+    let xml = xml(&summary);
     assert!(xml.contains("failed to create"));
 }
 
@@ -314,7 +315,7 @@ fn a_failure_on_strict_disks_is_undecided_if_both_controls_pass() {
         end(&mut campaign, &control, second, is_stopped);
         let (summary, _) = campaign.finish(false);
         assert_eq!(summary.exit, expected);
-        let (text, xml) = (render(&summary), junit::render(&summary).unwrap());
+        let (text, xml) = (render(&summary), xml(&summary));
         assert_eq!(
             text.contains("`disk = \"strict\"`") && xml.contains("<error"),
             expected == Exit::Undecided,

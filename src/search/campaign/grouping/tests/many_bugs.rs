@@ -2,7 +2,9 @@
 
 use super::*;
 use crate::plan::accepted::Accepted;
-use crate::search::campaign::{CellSummary, junit, report, standing};
+use crate::report::campaign::tests::{for_people, text, xml};
+use crate::report::campaign::{standing, text::ending};
+use crate::search::campaign::CellSummary;
 use crate::search::stage::Stage;
 
 /// A campaign on the program with this checksum, in which no earlier plan was run.
@@ -74,7 +76,7 @@ fn a_symptom_alone_is_known_only_in_the_same_program() {
         );
         assert_eq!(listed(&later), expected);
         assert_eq!(
-            report::render(&later).contains("may be another bug"),
+            text(&later).contains("may be another bug"),
             expected.starts_with("NEW")
         );
         assert!(later.failures[0].known);
@@ -85,7 +87,7 @@ fn a_symptom_alone_is_known_only_in_the_same_program() {
 fn junit_names_a_problem_as_the_summary_does() {
     let earlier = campaign(1, None, vec![run("lost-write")]);
     let later = campaign(1, Some(&earlier), vec![run("replicas-differ")]);
-    let xml = junit::render(&later).unwrap();
+    let xml = xml(&later);
     assert!(
         xml.contains("<testcase name=\"lost write\"")
             && xml.matches("message=\"KNOWN").count() == 1,
@@ -388,13 +390,14 @@ fn a_problem_stands_at_the_simplest_conditions_that_showed_it() {
             through(&[Restarts], ""),
         ],
     );
-    let screen = report::ending(&summary, "runs".as_ref(), String::new());
+    let screen = ending(&view(&summary), "");
     assert!(
         screen.contains("passed with: no faults\nproblems begin at or before: restarts\n"),
         "{screen}"
     );
     let rows = Vec::from_iter(
-        standing::Row::all(&summary)
+        view(&summary)
+            .standing
             .iter()
             .map(|row| row.cells().join(": ")),
     );
@@ -404,7 +407,7 @@ fn a_problem_stands_at_the_simplest_conditions_that_showed_it() {
             "no faults: 1 of 1: none",
             "restarts: 1 of 3: lost write",
             "power loss: 0 of 1: not shown to work: its runs had other problems",
-            "membership: -: not tested: the options or the system's file leave out its faults",
+            "membership: -: not tested: no such fault has taken effect",
         ]
     );
 }
@@ -417,7 +420,7 @@ fn the_screen_says_where_problems_begin_once_all_are_explained() {
     study.explanation.as_mut().unwrap().complete = true;
     let summary = campaign(1, None, vec![through(&[Stage::NoFaults], ""), studied]);
     assert_eq!(
-        Vec::from_iter(standing::in_brief(&summary))[..2],
+        Vec::from_iter(standing::in_brief(&view(&summary)))[..2],
         [
             "no problem begins at: no faults",
             "problems begin at: restarts"
@@ -440,11 +443,7 @@ fn the_story_is_that_of_the_minimal_run() {
         .unwrap()
         .diagnosis = Some(minimal);
     let summary = first(vec![studied]);
-    for text in [
-        report::render(&summary),
-        report::markdown(&summary),
-        crate::search::campaign::page::render(&summary, &|_| None),
-    ] {
+    for text in for_people(&summary) {
         assert!(
             text.contains("Without any fault") && !text.contains("After a partition"),
             "{text}"
@@ -458,7 +457,7 @@ fn an_accepted_problem_that_matched_nothing_is_named() {
     summary.cells[0]
         .accepted
         .extend(Accepted::of(&fingerprint("crash site=overflwo"), "known"));
-    let text = report::ending(&summary, "runs".as_ref(), String::new());
+    let text = ending(&view(&summary), "");
     assert!(text.contains("\"overflwo\" matched nothing"), "{text}");
 }
 

@@ -3,9 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::Summary;
 use crate::judge::crashes::{CrashCount, Standing};
 use crate::judge::obligations::Status;
+use crate::notice::UnavailableFault;
+use crate::report::text::not_tried;
+use crate::search::campaign::Summary;
 use crate::search::run_summary::RunSummary;
 use crate::units::amount;
 
@@ -17,22 +19,8 @@ pub(super) struct Reservation {
 }
 
 impl Reservation {
-    /// Returns those of all cells, each with its cell's name if there are several.
-    pub(crate) fn all(summary: &Summary) -> Vec<Self> {
-        let cells = summary.by_cell().into_iter();
-        let all = cells.flat_map(|(cell, runs)| {
-            Reservation::of_runs(&runs)
-                .into_iter()
-                .map(|reservation| Reservation {
-                    text: summary.about(cell, &reservation.text),
-                    ..reservation
-                })
-        });
-        all.chain(Reservation::of_idle_entries(summary)).collect()
-    }
-
     /// Names the accepted problems that no run has shown. Each is fixed, rare or misspelt.
-    fn of_idle_entries(summary: &Summary) -> impl Iterator<Item = Self> {
+    pub(super) fn of_idle_entries(summary: &Summary) -> impl Iterator<Item = Self> {
         let mut idle = BTreeSet::from_iter(summary.cells.iter().flat_map(|cell| &cell.accepted));
         idle.retain(|entry| summary.runs.iter().all(|run| !run.accepted.contains(entry)));
         idle.into_iter().map(|entry| {
@@ -47,7 +35,8 @@ impl Reservation {
         })
     }
 
-    pub(crate) fn of_runs(runs: &[&RunSummary]) -> Vec<Self> {
+    /// Returns those of a cell.
+    pub(super) fn of_runs(runs: &[&RunSummary], refused: &[UnavailableFault]) -> Vec<Self> {
         let mut obligations = BTreeMap::new();
         for account in runs.iter().flat_map(|run| &run.obligations) {
             obligations
@@ -97,28 +86,15 @@ impl Reservation {
             },
             is_warning: false,
         });
-        obligations.chain(off).chain(crashes).collect()
-    }
-}
-
-impl RunSummary {
-    fn has_crash(&self, crash: &CrashCount) -> bool {
-        self.crashes
-            .iter()
-            .any(|own| (&own.identity, own.standing) == (&crash.identity, crash.standing))
-    }
-
-    /// Returns whether it is the first with an accepted problem, or with a report such as of a data
-    /// race. Its folder is then kept even if it is valid.
-    pub(super) fn has_new_report(&self, earlier: &[RunSummary]) -> bool {
-        let mut reports = self
-            .crashes
-            .iter()
-            .filter(|crash| crash.standing == Standing::Logged);
-        reports.any(|report| !earlier.iter().any(|run| run.has_crash(report)))
-            || self
-                .accepted
-                .iter()
-                .any(|entry| !earlier.iter().any(|run| run.accepted.contains(entry)))
+        let refused = not_tried(refused).map(|text| Reservation {
+            text,
+            is_warning: true,
+        });
+        refused
+            .into_iter()
+            .chain(obligations)
+            .chain(off)
+            .chain(crashes)
+            .collect()
     }
 }

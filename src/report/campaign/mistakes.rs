@@ -1,6 +1,6 @@
 //! Finds the section of the manual on the mistakes that commonly cause a problem.
 
-use super::Problem;
+use crate::search::campaign::Problem;
 use crate::symptom::SymptomKind;
 
 const PAGE: &str = include_str!("../../../docs/mistakes.md");
