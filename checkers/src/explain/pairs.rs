@@ -129,6 +129,23 @@ impl<M: Model> Explainer<'_, '_, M> {
         &*self.operation(call).f == "acquire" && !self.core.model.is_observer(self.op(call))
     }
 
+    /// Returns whether one grant rules out another, and no update between them can have changed that.
+    fn excludes(&self, grant: usize, next: usize) -> bool {
+        let model = self.core.model;
+        let is_before = |first: usize, second: usize| {
+            bounded_end(self.operation(first))
+                .is_some_and(|end| end < self.operation(second).invoked.index)
+        };
+        let mut between = (0..self.core.calls.len()).filter(|&call| {
+            !model.is_observer(self.op(call))
+                && call != grant
+                && !is_before(call, grant)
+                && !is_before(next, call)
+        });
+        let held = model.step(&self.core.initial, self.op(grant));
+        held.is_some_and(|held| between.all(|call| model.step(&held, self.op(call)).is_none()))
+    }
+
     /// Finds a lock that was granted while it was held.
     fn two_holders(&self) -> Option<Blame> {
         let last = self.last()?;
@@ -139,13 +156,18 @@ impl<M: Model> Explainer<'_, '_, M> {
         if !self.is_granted(last) {
             return None;
         }
-        if self.core.calls.len() == 2 && self.bounded().count() == 2 {
-            let (one, other) = (self.named(0), self.named(1));
-            return self.blame_rivals(
-                [0, 1],
-                Pattern::TwoHolders,
-                format!("{one} and {other} were both granted before either released the lock"),
-            );
+        let holds_too = |&call: &usize| {
+            call != last
+                && self.is_granted(call)
+                && self.excludes(call, last)
+                && self.excludes(last, call)
+        };
+        if let Some(rival) = self.bounded().filter(holds_too).last() {
+            let rivals = [rival.min(last), rival.max(last)];
+            let [one, other] = rivals.map(|call| self.named(call));
+            let why =
+                format!("{one} and {other} were both granted before either released the lock");
+            return self.blame_rivals(rivals, Pattern::TwoHolders, why);
         }
         // If the core has releases, the cause may be a fencing token or the order of other owners.
         let process = |call: usize| self.operation(call).process;

@@ -129,6 +129,21 @@ fn more_grants_than_releases_are_two_holders() {
     all_are(TwoHolders, &[(Mutex, row)]);
 }
 
+#[test]
+fn releases_of_earlier_holds_do_not_hide_two_holders() {
+    for (kind, [one, two, three]) in [
+        (ModelKind::FencedLock, [1, 2, 3].map(|it| it.to_string())),
+        (Mutex, ["true"; 3].map(String::from)),
+    ] {
+        let row = format!(
+            "0 acquire nil -> {one} @0 1; 0 release nil -> true @2 3; \
+             0 acquire nil -> {two} @4 5; 1 acquire nil -> {three} @6 7"
+        );
+        let found = super::judged(kind, &row).counterexample.unwrap();
+        assert_eq!(found.pattern, Some(TwoHolders), "{found:#?}");
+    }
+}
+
 /// The additions that overlap a read must not count as having come both before and after it.
 #[test]
 fn a_count_that_is_too_high_is_not_a_stale_read() {
