@@ -201,6 +201,7 @@ fn in_words(evidence: &Value) -> String {
     let entry = |(name, value): &(Value, Value)| {
         let name = in_words(name);
         match value {
+            Value::List(pids) if name == "gone" && pids.is_empty() => "no process ran".to_owned(),
             Value::Map(_) | Value::List(_) => format!("{name} ({})", in_words(value)),
             Value::Int(count) if name == "hits" => format!("{count} hits"),
             _ => format!("{name}: {}", in_words(value)),
@@ -226,13 +227,25 @@ fn without_effect(span: &FaultSpan) -> Option<String> {
         (Some((_, why)), _) => format!("failed: {}", errors(why)),
         _ if span.effective != Some(false) => return None,
         (_, Some(why)) => format!("had no effect: {why}"),
-        _ if span.heal_evidence.is_nil() => {
+        _ if &*span.kind == "power-loss" => {
+            "had no effect: nothing unsynced was lost, so it was only a kill".to_owned()
+        }
+        _ if span.heal_evidence.is_nil() || is_restart(&span.heal_evidence) => {
             format!("had no effect: {}", in_words(&span.inject_evidence))
         }
         _ => format!("had no effect: {}", in_words(&span.heal_evidence)),
     };
     let (id, kind, targets) = (span.id, &span.kind, span.targets.join(", "));
     Some(format!("fault {id} ({kind} on {targets}) {what}"))
+}
+
+/// Returns whether the evidence has only each node's new process, or why it has none yet.
+fn is_restart(evidence: &Value) -> bool {
+    let has_no_more = |(_, node): &(Value, Value)| match node {
+        Value::Map(fields) => fields.len() == 1 && node.get("init").is_some(),
+        other => other.as_text().is_some(),
+    };
+    matches!(evidence, Value::Map(nodes) if nodes.iter().all(has_no_more))
 }
 
 /// Returns the first error in the per-node evidence of a fault.

@@ -238,6 +238,30 @@ fn a_fault_that_was_refused_is_named_with_the_cause() {
 }
 
 #[test]
+fn the_restart_of_a_node_does_not_say_why_its_fault_had_no_effect() {
+    for (kind, evidence, expected) in [
+        (
+            "power-loss",
+            "{:lost_bytes 0}",
+            "had no effect: nothing unsynced was lost, so it was only a kill",
+        ),
+        ("kill", "{:gone []}", "had no effect: n1 (no process ran)"),
+        ("delete-file", "{:files 0}", "had no effect: n1 (files: 0)"),
+    ] {
+        let of_node = |text| histories::edn::parse_value(&format!("{{:n1 {text}}}")).unwrap();
+        let span = FaultSpan {
+            inject_evidence: of_node(evidence),
+            heal_evidence: of_node("{:init 139}"),
+            ..fault(kind, Some((1, Some(6))), Some(false))
+        };
+        assert_eq!(
+            without_effect(&span),
+            Some(format!("fault 1 ({kind} on n1) {expected}"))
+        );
+    }
+}
+
+#[test]
 fn a_fault_that_never_triggered_makes_the_verdict_unknown() {
     let run = run(&["kill"]);
     let effective = FaultSpan {
