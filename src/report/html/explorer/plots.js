@@ -65,7 +65,9 @@ const colourOf = (operation) => (state.violation?.suspects.includes(operation) ?
 // The colours of a node's state, and of its name.
 const ROLES = {
   leader: ['good', 'on-bar'],
+  candidate: ['muted', 'on-bar'],
   follower: ['grid', 'text'],
+  'not leading': ['grid', 'text'],
   silent: ['page', 'muted'],
   down: ['fault', 'on-fault'],
   paused: ['fault', 'on-fault'],
