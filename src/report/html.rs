@@ -35,6 +35,7 @@ use crate::notes::setup::OffChecks;
 use crate::notes::versions::versions;
 use crate::notice::UnavailableFault;
 use crate::plan::format::Plan;
+use crate::plan::secrets::spotting::starred;
 use crate::report::markdown::fenced;
 use crate::report::transactions::Violation;
 use crate::report::{proof, text};
@@ -231,7 +232,8 @@ impl Page<'_> {
                     (fact("model", if plan.check.model.is_empty() { "–" } else { &plan.check.model }))
                     (fact("clients", &plan.workload.clients.to_string()))
                     (fact("seed", &plan.seed.to_string()))
-                    (fact("bugs switched on", &or_none(&plan.system.bugs)))
+                    @if !plan.system.bugs.is_empty() { (fact("bugs switched on", &plan.system.bugs.join(", "))) }
+                    @for (name, value) in &plan.system.options { (fact("system option", &starred(&format!("{name}={value}")))) }
                     (fact("faults injected", &or_none(&Vec::from_iter(kinds))))
                     (fact("recorded / planned time", &times(plan, facts)))
                 }

@@ -352,6 +352,27 @@ fn all_input_text_is_escaped() {
     }
 }
 
+#[test]
+fn the_options_of_a_system_are_shown_since_they_may_switch_on_a_bug() {
+    let mut plan = Plan::default();
+    let options = [
+        ("bug", "lease-forgotten"),
+        ("password", "x7Gq2-unguessable"),
+    ];
+    plan.system.options = options
+        .map(|(name, value)| (name.into(), value.into()))
+        .into();
+    let page = render(
+        &plan,
+        &History::default(),
+        &report_without_text(),
+        "run",
+        "replay",
+    );
+    assert!(page.contains("bug=lease-forgotten") && page.contains("password=***"));
+    assert!(!page.contains("bugs switched on"));
+}
+
 fn report_without_text() -> Report {
     Report::new(0, 0, Vec::new(), None)
 }
