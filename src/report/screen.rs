@@ -4,6 +4,8 @@ use crate::terminal::{COLUMNS, width};
 
 /// A screen has 35 rows, and a command adds two with what to do next.
 const ROWS: usize = 33;
+/// Most contradictions have no more operations, and one alone shows nothing.
+const OVERFLOWING_MIN: usize = 4;
 
 /// How much of a failure is printed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -33,7 +35,7 @@ pub(crate) struct Passage {
     entries: Vec<String>,
     /// The places of the entries that are shown. The last is left out first.
     shown: Vec<usize>,
-    /// Whether each entry counts as one row, however many it has.
+    /// Whether each entry counts as one row, however many it has, and a few stay in any case.
     may_overflow: bool,
 }
 
@@ -103,6 +105,7 @@ impl Passage {
             Rank::Detail | Rank::Aside => !self.shown.is_empty(),
             // The mark for a gap takes a row too.
             Rank::Support => self.rows() > 1,
+            Rank::Proof if self.may_overflow => self.shown.len() > OVERFLOWING_MIN,
             Rank::Proof => self.shown.len() > 1 && self.rows() > 2,
             Rank::Essential => false,
         }
@@ -191,6 +194,15 @@ mod tests {
                 ranks.map(|rank| text.matches(&format!("{rank:?}")).count()),
                 shown
             );
+        }
+    }
+
+    #[test]
+    fn the_operations_of_a_short_proof_stay_on_a_full_screen() {
+        for (count, shown) in [(3, 3), (4, 4), (9, 4)] {
+            let proof = lines(Rank::Proof, count).overflowing();
+            let text = Extent::Screen.render(vec![lines(Rank::Essential, 32), proof]);
+            assert_eq!(text.matches("Proof").count(), shown, "{text}");
         }
     }
 
