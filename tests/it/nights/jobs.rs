@@ -202,3 +202,14 @@ fn a_rerun_is_compared_with_the_night_before() {
         }
     }
 }
+
+#[test]
+fn the_workflow_and_the_guide_name_the_same_file() {
+    let workflow = emit("github").expect(0).stdout;
+    let file = workflow.lines().next().unwrap().strip_prefix("# Save as ");
+    let file = file.unwrap().trim_end_matches('.');
+    assert!(
+        include_str!("../../../docs/nightly.md").contains(file),
+        "{file}"
+    );
+}
