@@ -120,7 +120,8 @@ pub(crate) fn explain(args: &ExplainArgs) -> Result<Exit> {
         if let Some((story, folder)) = explanation.diagnosis.as_ref().zip(minimal_run) {
             let folder = one_line(&folder.to_string_lossy());
             text += &format!(
-                "\nA run of the minimal plan, in {folder}:\n{}",
+                "\nA run of the {}, in {folder}:\n{}",
+                explanation.plan_title(),
                 diagnosis::text(story)
             );
         }
@@ -137,7 +138,10 @@ pub(crate) fn explain(args: &ExplainArgs) -> Result<Exit> {
 fn table(explanation: &Explanation) -> String {
     let row = |failed: String, what: &str| hanging(&format!("{failed:>10}  "), &one_line(what));
     let mut text = row("failed".to_owned(), "experiment")
-        + &row(explanation.rate.to_string(), "the minimal plan");
+        + &row(
+            explanation.rate.to_string(),
+            &format!("the {}", explanation.plan_title()),
+        );
     for tried in explanation
         .experiments
         .iter()

@@ -15,6 +15,7 @@ use super::goal::Goal;
 use super::rate::Rate;
 use super::retest::Retest;
 use super::shrink::{Original, Search, plan_file, steps};
+use super::stage::Stage;
 use super::trials::{Tally, Trials};
 use crate::plan::format::Plan;
 use controls::Control;
@@ -82,7 +83,10 @@ pub(crate) fn explain(
     let example = search.trials.example();
     let mut explanation = Explanation {
         diagnosis: example.and_then(|run| run.diagnosis.clone()),
-        stage: example.and_then(|run| run.stages.last().copied()),
+        stage: example.map_or_else(
+            || hardest_stage(&plan, original),
+            |run| run.stages.last().copied(),
+        ),
         faults: words::faults(&plan),
         rate: own.rate,
         has: Need::of_plan(&plan),
@@ -121,6 +125,14 @@ pub(crate) fn explain(
     // Without time to measure it, the plan has still failed in the runs that chose it.
     (own.rate.failed > 0 || own.rate.runs < first_times || plan.deterministic.is_some())
         .then_some(explanation)
+}
+
+/// Returns the hardest conditions that a run of the plan may have, unless it has crash images.
+fn hardest_stage(plan: &Plan, original: &Original) -> Option<Stage> {
+    let faults = plan.schedule.faults.iter();
+    let hardest = faults.map(|it| Stage::of_kind(it.action.kind())).max();
+    let hardest = hardest.max(hardest.and(original.had_snapshots.then_some(Stage::Snapshots)));
+    (plan.images.is_none()).then_some(hardest.unwrap_or(Stage::NoFaults))
 }
 
 /// Runs the plan and its controls in turn, until each comparison is decided or the time is over.

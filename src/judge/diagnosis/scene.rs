@@ -34,7 +34,7 @@ pub(crate) struct Scene<'a> {
     pub(super) main: Group,
     pub roles: Roles,
     /// What the nodes logged.
-    pub(super) steps: Vec<Step>,
+    pub steps: Vec<Step>,
     /// The faults that were injected and not shown to be without effect.
     pub faults: Vec<FaultSpan>,
     /// What the violated checks found. The first heads the diagnosis.

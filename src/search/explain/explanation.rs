@@ -14,7 +14,7 @@ use crate::search::rate::Rate;
 use crate::search::stage::Stage;
 use crate::search::trials::{Tally, Trials, Until};
 use crate::symptom::Fingerprint;
-use crate::units::listed;
+use crate::units::{amount, listed};
 
 /// A control differs from its plan if chance alone would make it so at most this often.
 const CHANCE_MAX: f64 = 0.02;
@@ -207,6 +207,14 @@ impl Explanation {
         }
     }
 
+    /// Says what its plan is. Only one whose steps were all decided is known to be minimal.
+    pub(crate) fn plan_title(&self) -> &'static str {
+        match self.complete {
+            true => "minimal plan",
+            false => "smallest plan so far",
+        }
+    }
+
     /// Returns the operations without which the failure was gone.
     pub(crate) fn needed_operations(&self) -> impl Iterator<Item = &String> {
         self.experiments
@@ -261,9 +269,10 @@ impl Explanation {
         };
         let mut clauses = vec![match self.rate {
             Rate { runs: 0, .. } => format!("{verb} {faults} (rate not measured)"),
-            Rate { failed: 0, .. } if !self.complete => {
-                format!("{verb} {faults} (but in {} later runs)", self.rate)
-            }
+            Rate { failed: 0, runs } if !self.complete => format!(
+                "not confirmed: it failed with {faults}, but not in {} of that plan",
+                amount(runs, "later run")
+            ),
             _ => format!("{verb} {faults} ({} runs)", self.rate),
         }];
         // The removal of each fault says more than that of all.

@@ -206,7 +206,10 @@ fn a_pass_just_before_the_time_ends_does_not_cost_the_plan() {
         found.filter(|found| found.rate == Rate { failed: 0, runs: 1 })
     });
     let kept = once_measured.next().expect("a plan");
-    assert!(kept.sentence.contains("but in 0 of 1 later runs") && !kept.complete);
+    let (sentence, title) = (&kept.sentence, kept.plan_title());
+    assert!(sentence.starts_with("not confirmed: "), "{sentence}");
+    assert!(sentence.contains("but not in 1 later run "), "{sentence}");
+    assert_eq!(title, "smallest plan so far");
 }
 
 #[test]
@@ -231,5 +234,15 @@ fn a_plan_that_rarely_fails_is_measured_until_a_fix_takes_few_passes() {
         let found = explained(&original, |_| Some(numbers.next()? % one_in == 0)).unwrap();
         assert!(runs.contains(&found.rate.runs), "{}", found.sentence);
         assert!(Retest::of_rate(found.rate).passes_left() <= 40);
+    }
+}
+
+#[test]
+fn a_plan_without_a_kept_run_stands_at_the_conditions_of_its_own_faults() {
+    let mut original = original(&["--faults", "power-loss"], 1);
+    for (had_snapshots, stage) in [(false, Stage::Restarts), (true, Stage::Snapshots)] {
+        original.had_snapshots = had_snapshots;
+        let ends_nodes = |plan: &Plan| Some(has(plan, |action| action.kind().ends_nodes()));
+        assert_eq!(explained(&original, ends_nodes).unwrap().stage, Some(stage));
     }
 }

@@ -9,6 +9,7 @@ use checkers::results::Report;
 use faults::evidence::HeldThread;
 use faults::kinds::Kind;
 use faults::scenario::Scenario;
+use faults::schedule::Event;
 use histories::History;
 use workloads::Workload;
 
@@ -39,6 +40,8 @@ pub(crate) struct Original {
     pub latency_ms: u64,
     /// Whether its faults were held back while nodes started, and so came later than planned.
     pub(super) was_paced: bool,
+    /// Whether a node installed a snapshot.
+    pub had_snapshots: bool,
 }
 
 /// A fault as it happened.
@@ -138,6 +141,8 @@ impl Original {
         let mut departures = Departure::all(history.events.nemesis());
         Original {
             was_paced: departures.any(|noted| matches!(noted.note, Ok(Departure::Paced(_)))),
+            had_snapshots: (scene.steps.iter())
+                .any(|it| it.logged.event == Event::SnapshotInstalled),
             latency_ms: medians_ns.max().unwrap_or(0).div_ceil(1_000_000),
             signature: Signature::new(&plan, history, report),
             diagnosis: Diagnosis::of(history, report),

@@ -23,6 +23,7 @@ pub(crate) fn original(options: &[&str], seed: u64) -> Original {
     Original {
         optional_operations: Default::default(),
         was_paced: false,
+        had_snapshots: false,
         played: played.collect(),
         shown_ms: plan.duration_ms,
         violated_ms: 0,
