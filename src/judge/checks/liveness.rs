@@ -109,12 +109,12 @@ fn of_subject(
     // The first of the worst.
     let worst = judged.rev().max_by_key(|check| check.verdict);
     Some(worst.unwrap_or_else(|| {
-        let longest = match waits.iter().map(|it| it.stall.waited_ms).max() {
-            Some(waited_ms) => format!("went at most {} without {wanted}", length(waited_ms)),
-            None => "had no outage".to_owned(),
-        };
+        // Outages are recorded in steps, and a short one not at all.
+        let longest = waits.iter().map(|it| it.stall.waited_ms).max();
         let limit = length(*limit_ms);
-        let mut details = vec![format!("an undisturbed majority {longest} (limit {limit})")];
+        let mut kept = format!("no undisturbed majority went {limit} without {wanted}");
+        kept.extend(longest.map(|ms| format!("; the longest wait was about {}", length(ms))));
+        let mut details = vec![kept];
         let times = outages.filter_map(|steps| Some(steps[0].1.since_ms..steps.last()?.0));
         let long = times.filter(|it| it.end.saturating_sub(it.start) >= *limit_ms);
         details.extend(long.take(UNJUDGED_SHOWN_MAX).map(|it| {

@@ -213,3 +213,14 @@ fn a_hung_disk_excuses_the_majority_unless_the_definition_promises_otherwise() {
         "{reason}"
     );
 }
+
+#[test]
+fn a_run_within_the_limit_is_not_said_to_be_free_of_outages() {
+    let kept = "no undisturbed majority went 10.0 s without an update";
+    for (seconds, rest) in [(0, ""), (2, "; the longest wait was about 2.3 s")] {
+        let steps = "liveness {:limit_ms 10000}\n".to_owned() + &outage(seconds, ":n1 1", 0);
+        let mut checks = crate::judge::tests::results(&steps).into_iter();
+        let check = checks.find(|check| check.name == NAME).unwrap();
+        assert_eq!(check.details, [format!("{kept}{rest}")]);
+    }
+}
