@@ -114,3 +114,22 @@ fn a_check_is_ranked_by_the_concern_that_it_states() {
     );
     assert_eq!(report.leading().map(|it| it.name), Some("terms"));
 }
+
+#[test]
+fn failures_of_the_final_reads_are_told_from_those_of_the_workload() {
+    let steps = "contend\nn2 read nil ! busy\nreplicas {}\nn1 read nil -> 1";
+    let details = |steps: &str| find("assumptions", &run(steps)).unwrap().details;
+    assert_eq!(
+        details(steps).last().unwrap(),
+        "read: 1 acknowledged, 1 failed"
+    );
+    let told = details(&format!(
+        "{steps}\nn2 read nil ! ask n1\nn3 read nil ! ask n1"
+    ));
+    assert!(
+        told.last()
+            .unwrap()
+            .starts_with("2 failed in the final reads"),
+        "{told:?}"
+    );
+}

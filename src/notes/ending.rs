@@ -104,6 +104,12 @@ impl Note for Settled {
     const NAME: &str = "settled";
 }
 
+/// Returns the index of the event after which all operations are final reads.
+pub(crate) fn rest_index(nemesis: &[histories::Event]) -> Option<u64> {
+    let rest = Replicas::last(nemesis).map(|it| it.index);
+    rest.or_else(|| Settled::last(nemesis).map(|it| it.index))
+}
+
 /// The state no longer changes, and the final reads begin.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Replicas {

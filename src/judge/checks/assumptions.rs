@@ -8,6 +8,7 @@ use super::{Checker, Method, Obligation, drivers, protocol};
 use crate::judge::coverage;
 use crate::judge::record::Record;
 use crate::notes::drivers::TestsOver;
+use crate::notes::ending::rest_index;
 use crate::notes::setup::Unavailable;
 use crate::notice::UnavailableFault;
 use crate::units::amount;
@@ -48,6 +49,7 @@ fn assumptions(record: &Record<'_>) -> Option<Check> {
     let mut check = demanding(record, |kind| {
         !moot.contains(&kind) && (!is_cut || has_begun(kind))
     });
+    check.details.extend(failed_final_reads(record));
     let Unavailable(unavailable) = record.note().unwrap_or_default();
     let Some((reason, hint)) = UnavailableFault::objection(unavailable.iter()) else {
         return Some(check);
@@ -55,6 +57,17 @@ fn assumptions(record: &Record<'_>) -> Option<Check> {
     let reasons = Vec::from_iter([reason].into_iter().chain(check.reason.take()));
     (check.verdict, check.reason) = (Verdict::Unknown, Some(reasons.join("; ")));
     Some(check.with_hint(hint))
+}
+
+/// Explains failures that no progress line has shown, and that need no fault.
+fn failed_final_reads(record: &Record<'_>) -> Option<String> {
+    let (rest, operations) = (rest_index(&record.nemesis)?, &record.operations);
+    let latest = (0..operations.len()).rev().map(|it| operations.packed(it));
+    let finals = latest.take_while(|it| it.invoked.index > rest);
+    let failed = finals.filter(|it| it.outcome == Outcome::Fail).count();
+    (failed > 0).then(|| {
+        format!("{failed} failed in the final reads, which ask even nodes that refuse clients")
+    })
 }
 
 /// The check, if only these of the scheduled kinds of faults must show an effect.

@@ -7,7 +7,7 @@ use histories::{Event, Fault, FaultSpan, History, Operation, Outcome, Value};
 
 use super::roles;
 use super::scale::in_ms;
-use crate::notes::ending::{Replicas, Settled};
+use crate::notes::ending::rest_index;
 use crate::notes::groups::Group;
 use crate::notes::incidents::NodeExit;
 use crate::notes::roles::{InferredLeader, Leader, Roles};
@@ -59,8 +59,7 @@ impl Facts {
         let faults = history.faults();
         let nemesis: Vec<Event> = history.events.nemesis().collect();
         let operations = history.operations().to_vec();
-        let rest = Replicas::last(&nemesis).map(|it| it.index);
-        let rest = rest.or_else(|| Settled::last(&nemesis).map(|it| it.index));
+        let rest = rest_index(&nemesis);
         // An import appends notes of its own.
         let last = operations
             .iter()
