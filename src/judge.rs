@@ -22,6 +22,7 @@ mod program;
 pub(crate) mod promise;
 pub(crate) mod record;
 pub(crate) mod repetition;
+pub(crate) mod roles;
 mod rules;
 #[cfg(test)]
 pub(crate) mod story;

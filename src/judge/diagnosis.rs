@@ -88,7 +88,8 @@ impl Diagnosis {
                 .map(|proved| format!("The proof shows another violation: {}.", proved.symptom)),
         );
         let stacks = Stacks::last(&scene.nemesis).and_then(Noted::ok);
-        remarks.extend(stacks.iter().flat_map(Stacks::sentences));
+        let is_stuck = |node: &str| scene.findings.iter().any(|it| it.leaves_stuck(scene, node));
+        remarks.extend(stacks.iter().flat_map(|it| it.sentences(is_stuck)));
         remarks.extend((omitted > 0).then(|| {
             format!(
                 "The story leaves out {} of these nodes.",

@@ -211,7 +211,7 @@ impl Note for LargeValues {
 /// Where the threads of the nodes were at the end of a run in which one was stuck. No check reads it.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Stacks {
-    /// Those that are likeliest to be a deadlock.
+    /// Those of each node that are likeliest to be a deadlock, the likeliest first.
     pub waiting: Vec<WaitingThreads>,
     /// What would give the stacks of a process that gave none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -235,9 +235,14 @@ impl Stacks {
     /// The file of the run folder that has every thread.
     pub(crate) const FILE: &str = "stacks.txt";
 
-    pub(crate) fn sentences(&self) -> impl Iterator<Item = String> {
+    /// How many groups of threads a report names.
+    pub(crate) const NAMED_MAX: usize = 3;
+
+    /// Names only threads of stuck nodes, since those of a healthy one wait too.
+    pub(crate) fn sentences(&self, is_stuck: impl Fn(&str) -> bool) -> Vec<String> {
         const CALLERS_MAX: usize = 3;
-        let waiting = self.waiting.iter().filter_map(|threads| {
+        let waiting = self.waiting.iter().filter(|it| is_stuck(&it.node));
+        let waiting = waiting.take(Stacks::NAMED_MAX).filter_map(|threads| {
             let (innermost, callers) = threads.frames.split_first()?;
             // A package's name would take the room of the next function.
             let mut callers = Vec::from_iter(
@@ -256,15 +261,9 @@ impl Stacks {
                 String::from_iter(callers.iter().map(|caller| format!(", from {caller}")))
             ))
         });
-        let remedy = String::from_iter(
-            self.remedy
-                .iter()
-                .map(|remedy| format!(" For their stacks, {remedy}.")),
-        );
-        waiting.chain([format!(
-            "The run directory lists every thread in {}.{remedy}",
-            Stacks::FILE
-        )])
+        let mut last = format!("The run directory lists every thread in {}.", Stacks::FILE);
+        last.extend((self.remedy.iter()).map(|remedy| format!(" For their stacks, {remedy}.")));
+        waiting.chain([last]).collect()
     }
 }
 

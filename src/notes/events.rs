@@ -26,6 +26,13 @@ pub(crate) struct Logged {
     pub age_ms: u64,
 }
 
+impl Logged {
+    /// Returns whether the node has taken a role.
+    pub(crate) fn is_role(&self) -> bool {
+        [Event::Leader, Event::Follower, Event::Candidate].contains(&self.event)
+    }
+}
+
 /// Names a term, with its Raft group if it has one.
 pub(crate) fn term_name(term: u64, raft_group: Option<&str>) -> String {
     match raft_group {
@@ -106,6 +113,7 @@ pub(crate) fn leaderships(roles: &Roles, steps: &[Step]) -> Vec<Role> {
         node: step.logged.node.clone(),
         answers: true,
         leads: true,
+        named: None,
         term: step.logged.term,
         follows: None,
     });

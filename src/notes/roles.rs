@@ -1,5 +1,6 @@
 //! Reads leader changes and node roles from a history.
 
+use faults::schedule;
 use histories::{Event, History, Value, or_default};
 use serde::{Deserialize, Deserializer, Serialize};
 
@@ -72,6 +73,12 @@ pub(crate) struct RoleChange {
         skip_serializing_if = "Option::is_none"
     )]
     pub leads: Option<bool>,
+    /// `candidate` or `follower`, if the node calls itself one.
+    #[serde(
+        deserialize_with = "or_default",
+        skip_serializing_if = "Option::is_none"
+    )]
+    pub role: Option<schedule::Event>,
     #[serde(
         deserialize_with = "or_default",
         skip_serializing_if = "Option::is_none"
@@ -138,6 +145,8 @@ pub(crate) struct Role {
     pub answers: bool,
     /// Whether it claimed to be the leader.
     pub leads: bool,
+    /// `Candidate` or `Follower`, if it called itself one.
+    pub named: Option<schedule::Event>,
     /// Its term, where it has one.
     pub term: Option<u64>,
     /// The node that it considered the leader.
@@ -229,6 +238,7 @@ impl Roles {
             node: change.node.unwrap_or_default(),
             answers: change.silent.is_none(),
             leads: change.leads == Some(true),
+            named: change.role,
             term: change.term,
             follows: change.follows,
         });

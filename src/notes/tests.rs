@@ -34,7 +34,7 @@ fn notes_keep_their_released_names_and_json() {
     is_kept::<RoleChange>("role", r#"{"node":"n1","silent":"refused"}"#);
     is_kept::<RoleChange>(
         "role",
-        r#"{"node":"n1","leads":false,"term":3,"commit":9,"follows":"n2","term_is_kept":true}"#,
+        r#"{"node":"n1","leads":false,"role":"follower","term":3,"commit":9,"follows":"n2","term_is_kept":true}"#,
     );
     is_kept::<NodeExit>("node-exit", r#"{"node":"n1","text":"x","died_of":2}"#);
     is_kept::<Disturbance>("disturbance", r#""a host was silent""#);

@@ -6,6 +6,7 @@
 mod dump;
 mod ranking;
 
+use std::collections::HashMap;
 use std::fmt::Write;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
@@ -24,8 +25,6 @@ pub(super) const STOP_FILE: &str = "stacks-at-stop.txt";
 
 /// A server that forks for each client may have hundreds, and its first ones do the work.
 const PROCESSES_MAX: usize = 6;
-/// How many groups of threads a report names.
-const NAMED_MAX: usize = 3;
 
 /// Takes the stacks of every node that runs on this machine, and writes them to [`Stacks::FILE`].
 /// Returns `None` if there is none.
@@ -93,10 +92,14 @@ fn store(dumps: &[(&Name, Dump)], folder: &RunFolder, file: &str) -> Option<Stac
     if let Err(error) = folder.write(file, basics::secrets::hide(&text).as_bytes()) {
         tracing::warn!(%error, "the stacks were not written");
     }
-    let waiting = groups
-        .into_iter()
-        .filter(|group| group.thread.activity != threads::Activity::Other);
-    let waiting = waiting.take(NAMED_MAX).map(|group| WaitingThreads {
+    // Only the judge can tell which nodes are stuck.
+    let mut counts = HashMap::new();
+    let waiting = groups.into_iter().filter(|group| {
+        let count = counts.entry(group.node).or_insert(0);
+        *count += 1;
+        group.thread.activity != threads::Activity::Other && *count <= Stacks::NAMED_MAX
+    });
+    let waiting = waiting.map(|group| WaitingThreads {
         node: group.node.to_owned(),
         count: group.count,
         frames: group.thread.frames,

@@ -252,12 +252,14 @@ func (s *server) status(r *http.Request) (any, error) {
 		return nil, err
 	}
 	// The library does not tell its commit index. What is applied is committed.
-	status := object{"role": "follower", "committed": reached.(progress).Applied}
+	status := object{"role": "leaderless", "committed": reached.(progress).Applied}
 	if newest, isKnown := s.leaders.Load(group); isKnown {
 		info := newest.(raftio.LeaderInfo)
 		status["term"] = info.Term
 		if info.LeaderID == *nodeID {
 			status["role"] = "leader"
+		} else if info.LeaderID != raftio.NoLeader {
+			status["role"] = "follower"
 		}
 	}
 	return status, nil

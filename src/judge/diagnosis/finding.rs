@@ -79,6 +79,20 @@ impl Finding {
         self.nodes.is_empty() || self.nodes.contains(node)
     }
 
+    /// Returns whether it shows that a node was still stuck when the run ended.
+    pub(super) fn leaves_stuck(&self, scene: &Scene<'_>, node: &str) -> bool {
+        let lasted = match (self.symptom.kind, self.check) {
+            (_, liveness::NAME) => !recovery::has_recovered(&scene.nemesis),
+            // If the later operations did not help it either, `replicas` has a finding too.
+            (_, idle::NAME) => false,
+            (SymptomKind::NodeDown | SymptomKind::StuckReplica | SymptomKind::NoProgress, _) => {
+                true
+            }
+            _ => false,
+        };
+        lasted && self.concerns(node)
+    }
+
     /// Says in one line what showed it.
     pub(crate) fn describe(&self) -> &str {
         self.evidence.last().map_or("", |line| &line.text)

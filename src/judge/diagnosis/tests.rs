@@ -1,4 +1,5 @@
 mod focus;
+mod outages;
 
 use checkers::models::{ModelKind, ModelOptions};
 use checkers::results::Report;

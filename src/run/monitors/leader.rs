@@ -436,25 +436,17 @@ async fn ask(probes: &[RoleProbe]) -> Vec<Answer> {
 
 /// Describes a node's answer for the user.
 fn describe(answer: &Answer) -> String {
-    match answer {
-        Err(Silence { why, .. }) => format!("does not answer ({why})"),
-        Ok(standing) => {
-            let leads = if standing.leads {
-                "leads"
-            } else {
-                "does not lead"
-            };
-            let term = standing.term.map(|term| format!(" in term {term}"));
-            let follows = standing.follows.as_ref();
-            let follows = follows.map(|leader| format!(" and follows {leader}"));
-            [
-                leads.to_owned(),
-                term.unwrap_or_default(),
-                follows.unwrap_or_default(),
-            ]
-            .concat()
-        }
-    }
+    let standing = match answer {
+        Ok(standing) => standing,
+        Err(Silence { why, .. }) => return format!("does not answer ({why})"),
+    };
+    let mut text = String::from(match standing.leads {
+        true => "leads",
+        false => "does not lead",
+    });
+    text.extend(standing.term.map(|term| format!(" in term {term}")));
+    text.extend((standing.follows.iter()).map(|leader| format!(" and follows {leader}")));
+    text
 }
 
 #[cfg(test)]

@@ -1,5 +1,6 @@
 //! Finds the leader from the status that each node reports.
 
+use faults::schedule::Event;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
@@ -15,7 +16,8 @@ use workloads::Pattern;
 pub struct Roles {
     /// The status request.
     pub ask: Probe,
-    /// Tests whether the responding node is the leader.
+    /// Tests whether the responding node is the leader. If the selected value names a candidate or
+    /// a follower instead, reports show that.
     pub(crate) leads: Test,
     /// The term or epoch: an integer that increases with each new leader.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -72,6 +74,8 @@ pub struct Test {
 pub struct Status {
     /// Whether it leads.
     pub leads: bool,
+    /// `Candidate` or `Follower`, if it calls itself one.
+    pub role: Option<Event>,
     /// Its term.
     pub term: Option<u64>,
     /// Its commit index.
@@ -102,10 +106,21 @@ impl Roles {
         let number = |piece| extract(piece).and_then(|number| number.parse().ok());
         Status {
             leads: self.leads.holds(&answer),
+            role: self.leads.select(&answer).and_then(|it| role_named(&it)),
             term: number(&self.term),
             commit: number(&self.commit),
             follows: extract(&self.follows),
         }
+    }
+}
+
+/// Reads a word such as `follower`, `PRE_CANDIDATE` or `StateCandidate`.
+fn role_named(word: &str) -> Option<Event> {
+    let word = word.to_lowercase().replace(['_', '-', ' '], "");
+    match word.trim_start_matches("state") {
+        "candidate" | "precandidate" => Some(Event::Candidate),
+        "follower" => Some(Event::Follower),
+        _ => None,
     }
 }
 
@@ -168,13 +183,17 @@ impl Test {
         self.holds(&Answer::new(answer))
     }
 
+    fn select(&self, answer: &Answer<'_>) -> Option<String> {
+        match &self.pointer {
+            Some(pointer) => answer.at(pointer),
+            None => self.pattern.as_ref()?.find(answer.text).map(str::to_owned),
+        }
+    }
+
     fn holds(&self, answer: &Answer<'_>) -> bool {
-        let piece = match (&self.pointer, &self.pattern) {
-            (Some(pointer), _) => answer.at(pointer),
-            (None, Some(pattern)) => pattern.find(answer.text).map(str::to_owned),
-            (None, None) => None,
+        let Some(piece) = self.select(answer) else {
+            return false;
         };
-        let Some(piece) = piece else { return false };
         let equals = self.equals.as_ref().is_none_or(|wanted| *wanted == piece);
         let same = |pointer: &String| answer.at(pointer).is_some_and(|other| other == piece);
         equals && self.same_as.as_ref().is_none_or(same)
@@ -193,6 +212,7 @@ mod tests {
         let follows = follows.map(str::to_owned);
         let expected = Status {
             leads,
+            role: roles.judge(answer).role,
             term,
             commit: None,
             follows,
@@ -241,6 +261,25 @@ mod tests {
             (false, None, None),
         );
         check(member, r#"{"leader":"6"}"#, (false, None, None));
+    }
+
+    #[test]
+    fn the_value_that_names_a_leader_may_name_another_role() {
+        let roles = "ask.http.path = '/'\nleads = { pointer = '/role', equals = 'leader' }";
+        let roles: Roles = parse::toml(roles).expect("valid roles");
+        for (word, role) in [
+            ("candidate", Some(Event::Candidate)),
+            ("StatePreCandidate", Some(Event::Candidate)),
+            ("pre_candidate", Some(Event::Candidate)),
+            ("STATE_FOLLOWER", Some(Event::Follower)),
+            ("leader", None),
+            ("snapshotting", None),
+            // The value may be the name of the leader.
+            ("follower-1", None),
+        ] {
+            let answer = format!(r#"{{"role":"{word}","was":"candidate"}}"#);
+            assert_eq!(roles.judge(&answer).role, role, "{word}");
+        }
     }
 
     #[test]

@@ -115,7 +115,7 @@ final class Group extends StateMachineAdapter {
             before = term.stored();
             leader = leader();
         } while (before != term.stored());
-        String role = settings.ip.equals(leader) ? "leader" : "follower";
+        String role = leader == null ? "leaderless" : settings.ip.equals(leader) ? "leader" : "follower";
         String named = leader == null ? "null" : "\"" + leader + "\"";
         return new Answer(200, "{\"role\":\"" + role + "\",\"term\":" + before + ",\"leader\":" + named + "}");
     }

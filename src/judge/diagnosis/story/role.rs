@@ -16,8 +16,8 @@ use crate::units::precise_seconds;
 struct Sighting {
     note: Citation,
     at_ns: u64,
-    /// `Leader`, `Follower` or `Candidate`. To a poll, a candidate is a follower.
-    role: Event,
+    /// `Leader`, `Follower` or `Candidate`. `None` if a poll shows a node that is neither of the first two.
+    role: Option<Event>,
     term: Option<u64>,
 }
 
@@ -37,7 +37,7 @@ pub(super) fn of_answer(
     }
     let all = sightings(scene, &likely.node);
     let (before, after) = all.split_at(all.partition_point(|seen| seen.at_ns <= answered_ns));
-    let leads = |seen: &&Sighting| seen.role == Event::Leader;
+    let leads = |seen: &&Sighting| seen.role == Some(Event::Leader);
     let term = |prefix, seen: &Sighting| {
         String::from_iter(seen.term.map(|term| format!("{prefix} term {term}")))
     };
@@ -92,8 +92,8 @@ pub(super) fn of_answer(
             Some((words, vec![led.note, left.note]))
         }
         // A candidate that loses a pre-vote need not say so.
-        _ if last.role == Event::Candidate => None,
-        _ => current("follower"),
+        _ if last.role == Some(Event::Candidate) => None,
+        _ => current(last.role.map_or("not leading", |_| "follower")),
     }
 }
 
@@ -102,10 +102,9 @@ fn sightings(scene: &Scene<'_>, node: &str) -> Vec<Sighting> {
     for event in &scene.nemesis {
         let polled = || {
             let poll = RoleChange::of(event)?.ok()?;
-            let role = if poll.leads? {
-                Event::Leader
-            } else {
-                Event::Follower
+            let role = match poll.leads? {
+                true => Some(Event::Leader),
+                false => poll.role.filter(|role| *role == Event::Follower),
             };
             (poll.node? == node).then_some((role, poll.term))
         };
@@ -115,11 +114,7 @@ fn sightings(scene: &Scene<'_>, node: &str) -> Vec<Sighting> {
             let is_old = all
                 .last()
                 .is_some_and(|last| line.term.is_some() && line.term < last.term);
-            let is_role = matches!(
-                line.event,
-                Event::Leader | Event::Follower | Event::Candidate
-            );
-            (is_role && !is_old).then_some((line.event, line.term))
+            (line.is_role() && !is_old).then_some((Some(line.event), line.term))
         };
         let Some((role, term)) = polled().or_else(logged) else {
             continue;
@@ -127,8 +122,8 @@ fn sightings(scene: &Scene<'_>, node: &str) -> Vec<Sighting> {
         // A leader's candidacy came before its win, in whichever order the two were seen.
         let has_won = all
             .last()
-            .is_some_and(|last| last.role == Event::Leader && term <= last.term);
-        if !(role == Event::Candidate && has_won) {
+            .is_some_and(|last| last.role == Some(Event::Leader) && term <= last.term);
+        if !(role == Some(Event::Candidate) && has_won) {
             all.push(Sighting {
                 note: Citation::Note(event.index),
                 at_ns: event.time_ns,

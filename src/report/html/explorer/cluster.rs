@@ -9,6 +9,7 @@ use serde_json::{Value as Json, json};
 
 use super::{text, us};
 use crate::judge::diagnosis::Scene;
+use crate::judge::roles::{self, Change};
 use crate::notes::Note;
 use crate::notes::events::Step;
 use crate::notes::groups::Group;
@@ -16,7 +17,6 @@ use crate::notes::inside::FailedAssertion;
 use crate::notes::roles::Roles;
 use crate::notes::setup::Capture;
 use crate::report::html::facts::Facts;
-use crate::report::html::roles;
 
 /// The limit of logged events in one lane.
 const EVENTS_MAX: usize = 2_000;
@@ -35,8 +35,8 @@ pub(super) fn nodes(scene: &Scene<'_>, facts: &Facts) -> Json {
         ),
     };
     let nemesis = Vec::from_iter(scene.history.events.nemesis());
-    let node = |name: &str, group: &Group, roles: &Roles, steps: &[Step]| {
-        let states = roles::states(name, roles, &facts.faults).into_iter();
+    let node = |name: &str, group: &Group, states: Vec<Change>, steps: &[Step]| {
+        let states = states.into_iter();
         let roles = Vec::from_iter(states.map(|(at_ns, state, term)| (us(at_ns), state, term)));
         let exits = facts.exits.iter().filter(|exit| exit.node == name);
         let exits = exits.map(|exit| json!([us(exit.at_ns), "exited"]));
@@ -63,8 +63,10 @@ pub(super) fn nodes(scene: &Scene<'_>, facts: &Facts) -> Json {
             Roles::of_group(&nemesis, group),
             Step::of_group(&nemesis, group),
         );
+        let elections = Step::of_one_raft_group(&nemesis, group);
+        let states = |name| roles::states(name, &roles, &elections, &facts.faults);
         let names = names.iter().filter(|it| group.has(it));
-        Vec::from_iter(names.map(|name| node(name, group, &roles, &steps)))
+        Vec::from_iter(names.map(|name| node(name, group, states(name), &steps)))
     };
     let foreign = (!facts.foreign_faults.is_empty()).then(|| {
         let events = facts.foreign_faults.iter().map(|(at_ns, what)| (*at_ns, what.clone()));

@@ -244,6 +244,7 @@ impl Run<'_> {
                 node,
                 raft_group,
                 leads: Some(role.leads),
+                role: role.role,
                 term: storable(role.term),
                 commit: storable(role.commit),
                 follows: role.follows.as_deref().map(String::from),

@@ -161,9 +161,7 @@ impl Traces {
                     json!({ "role": state.role, "term": state.term, "commit": commit })
                 }
                 // It has only other groups.
-                None if declared.is_none() && checker.state(source).is_some() => {
-                    json!({ "role": Role::Follower })
-                }
+                None if declared.is_none() && checker.state(source).is_some() => json!({}),
                 None => continue,
             };
             let member = (node.to_string(), declared.cloned());
