@@ -24,6 +24,7 @@ pub(crate) mod record;
 pub(crate) mod repetition;
 pub(crate) mod roles;
 mod rules;
+mod spans;
 #[cfg(test)]
 pub(crate) mod story;
 #[cfg(test)]

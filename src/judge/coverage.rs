@@ -84,13 +84,7 @@ pub(super) fn among(
 }
 
 fn is_attributed_to(span: &FaultSpan, at_ns: u64) -> bool {
-    let aftermath_ns = AFTERMATH_MS * 1_000_000;
-    // A fault can act before its injection is recorded: peers notice a kill at once.
-    let begin = span.begin.or(span.inject);
-    begin.is_some_and(|begin| begin.time_ns <= at_ns)
-        && span
-            .heal
-            .is_none_or(|heal| at_ns <= heal.time_ns.saturating_add(aftermath_ns))
+    super::spans::overlaps(span, at_ns.saturating_sub(AFTERMATH_MS * 1_000_000), at_ns)
 }
 
 /// Counts the operations that overlap any of these faults.

@@ -12,6 +12,7 @@ use histories::{Event, FaultSpan, History};
 use serde::{Deserialize, Serialize};
 
 use super::accepted;
+use crate::judge::spans::begin_ns;
 use crate::notes::incidents::{LoggedCrash, NodeExit};
 use crate::notes::{Note, Noted};
 use crate::plan::accepted::Accepted;
@@ -275,11 +276,7 @@ fn absorbs(noted: &mut Noted<NodeExit>, report: &LoggedCrash) -> bool {
 /// Returns whether the fault broke what even a correct node relies on, before this time. A leader
 /// may assert that its followers keep what they have synced, and an old version may refuse new data.
 fn voids_promises(fault: &FaultSpan, node: &str, at_ns: u64) -> bool {
-    let has_begun = fault
-        .begin
-        .or(fault.inject)
-        .is_some_and(|begin| begin.time_ns <= at_ns);
-    has_begun
+    begin_ns(fault) <= at_ns
         && match fault.kind.parse() {
             Ok(Kind::Rollback) => {
                 fault.targets.contains(&node.into())

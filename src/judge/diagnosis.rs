@@ -242,7 +242,7 @@ fn documented(scene: &Scene<'_>, finding: &Finding) -> Option<String> {
     let mut failures_ns = scene
         .faults
         .iter()
-        .map(scene::begin_ns)
+        .map(super::spans::begin_ns)
         .chain(scene.roles.changes_ns());
     let is_after_failure = failures_ns.any(|at_ns| at_ns <= finding.at_ns);
     let kind = finding.symptom.kind;

@@ -13,6 +13,7 @@ use regex::Regex;
 
 use super::diagnosis::Scene;
 use super::record::Record;
+use crate::judge::spans::{hits, is};
 use crate::notes::ending::Nodes;
 use crate::notes::setup::Disk;
 use crate::units::seconds;
@@ -55,13 +56,8 @@ fn losses(record: &Record<'_>, faults: &[&FaultSpan]) -> Vec<String> {
     if count > LOSSES_MAX {
         losses.push(format!("and {} more losses", count - LOSSES_MAX));
     }
-    let ended = |node: &str| {
-        let ends = |fault: &&FaultSpan| fault.kind.parse().is_ok_and(Kind::ends_nodes);
-        let mut ending = faults.clone().filter(ends);
-        ending.any(|fault| fault.targets.iter().any(|target| **target == *node))
-    };
     let mut nodes = record.note::<Nodes>().unwrap_or_default().without_data;
-    nodes.retain(|node| ended(node));
+    nodes.retain(|node| (faults.clone()).any(|it| is(it, Kind::ends_nodes) && hits(it, node)));
     if !nodes.is_empty() {
         losses.push(format!(
             "{} wrote nothing to disk: whatever was only in memory was lost when the process ended",

@@ -6,6 +6,7 @@ use faults::schedule::Event;
 use histories::FaultSpan;
 use serde::Serialize;
 
+use crate::judge::spans::hits;
 use crate::notes::events::Step;
 use crate::notes::roles::{Role, Roles};
 
@@ -51,9 +52,7 @@ pub(crate) fn states(
     steps: &[Step],
     faults: &[FaultSpan],
 ) -> Vec<Change> {
-    let own = faults
-        .iter()
-        .filter(|it| it.targets.iter().any(|it| **it == *node));
+    let own = faults.iter().filter(|fault| hits(fault, node));
     let stops = Vec::from_iter(own.filter_map(|fault| {
         let until_ns = fault.heal.map_or(u64::MAX, |it| it.time_ns);
         Some((fault.inject?.time_ns..until_ns, stopped_by(fault)?))

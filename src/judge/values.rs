@@ -27,6 +27,11 @@ pub(super) fn is_refused(update: &Operation) -> bool {
     update.outcome == Outcome::Fail || update.outcome == Outcome::Ok && is_mismatch
 }
 
+/// Returns whether an operation shows that the cluster takes updates.
+pub(super) fn has_updated(operation: &Operation) -> bool {
+    operation.outcome == Outcome::Ok && !is_read(operation) && !is_refused(operation)
+}
+
 /// Returns the elements that an update writes if it takes effect.
 pub(super) fn written(update: &Operation) -> Vec<Value> {
     match (&*update.f, &update.input) {

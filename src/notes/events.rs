@@ -97,6 +97,19 @@ impl Step {
         steps
     }
 
+    /// Returns what it shows of its node, as a poll would: its term, and whether it has won that.
+    pub(crate) fn as_role(&self) -> Role {
+        Role {
+            at_ns: self.at_ns,
+            node: self.logged.node.clone(),
+            answers: true,
+            leads: self.logged.event == Event::Leader,
+            named: None,
+            term: self.logged.term,
+            follows: None,
+        }
+    }
+
     /// Returns the earliest time at which its line can have been written.
     pub(crate) fn earliest_ns(&self) -> u64 {
         let age_ns = self.logged.age_ms.saturating_mul(1_000_000);
@@ -107,16 +120,7 @@ impl Step {
 /// Returns the claims to lead one of Raft's terms, polled or logged, in order of time.
 pub(crate) fn leaderships(roles: &Roles, steps: &[Step]) -> Vec<Role> {
     let polled = (roles.said.iter()).filter(|role| role.leads && roles.terms_are_kept);
-    let logged = steps.iter().filter(|it| it.logged.event == Event::Leader);
-    let logged = logged.map(|step| Role {
-        at_ns: step.at_ns,
-        node: step.logged.node.clone(),
-        answers: true,
-        leads: true,
-        named: None,
-        term: step.logged.term,
-        follows: None,
-    });
+    let logged = steps.iter().map(Step::as_role).filter(|role| role.leads);
     let mut all: Vec<Role> = polled.cloned().chain(logged).collect();
     all.sort_by_key(|role| role.at_ns);
     all

@@ -13,6 +13,7 @@ use histories::FaultSpan;
 use super::{Checker, Method};
 use crate::judge::record::Record;
 use crate::judge::rules::Missed;
+use crate::judge::spans::{hits, is};
 use crate::notes::ending::Unjoined;
 
 pub(crate) const NAME: &str = "joins";
@@ -37,10 +38,7 @@ fn kind_of(fault: &FaultSpan) -> Option<Kind> {
 
 /// Returns the fault that last took this node out of the cluster.
 pub(crate) fn last_change<'a>(faults: &'a [FaultSpan], node: &str) -> Option<&'a FaultSpan> {
-    faults.iter().rfind(|fault| {
-        kind_of(fault).is_some_and(Kind::needs_membership)
-            && fault.targets.iter().any(|target| **target == *node)
-    })
+    (faults.iter()).rfind(|fault| is(fault, Kind::needs_membership) && hits(fault, node))
 }
 
 fn joins(record: &Record<'_>) -> Check {

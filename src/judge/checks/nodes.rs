@@ -6,11 +6,12 @@ use checkers::Verdict;
 use checkers::results::Check;
 use checkers::results::Concern;
 use faults::kinds::Kind;
-use histories::{FaultSpan, Operations, Outcome};
+use histories::{Operations, Outcome};
 
 use super::{Checker, Method, Obligation};
 use crate::judge::record::Record;
 use crate::judge::rules::{Missed, RUN_LESS};
+use crate::judge::spans::{hits, is};
 use crate::notes::ending::{Nodes, Recovery};
 use crate::notes::incidents::{NodeExit, Severity};
 use crate::notes::roles::Roles;
@@ -50,9 +51,8 @@ fn nodes(record: &Record<'_>) -> Option<Check> {
             });
             continue;
         };
-        let damages = |fault: &&FaultSpan| fault.kind.parse().is_ok_and(Kind::damage_lasts);
-        let mut damages = record.faults.iter().filter(damages);
-        let is_damaged = damages.any(|fault| fault.targets.iter().any(|it| **it == *node));
+        let is_damaged =
+            (record.faults.iter()).any(|it| is(it, Kind::damage_lasts) && hits(it, node));
         let damaged = if is_damaged {
             ", and its data was damaged"
         } else {

@@ -9,11 +9,12 @@ use checkers::results::{Check, Concern};
 use faults::evidence::Parameters;
 use faults::kinds::{Family, Kind};
 use faults::schedule::Event;
-use histories::{FaultSpan, Outcome};
+use histories::FaultSpan;
 
 use super::{Checker, Method};
 use crate::judge::record::Record;
-use crate::judge::values::{is_read, is_refused};
+use crate::judge::spans::{begin_ns, overlaps};
+use crate::judge::values::has_updated;
 use crate::notes::events::{Step, leaderships};
 use crate::notes::groups::Group;
 use crate::notes::incidents::NodeExit;
@@ -75,23 +76,17 @@ pub(crate) fn first_deposal(record: &Record<'_>) -> Option<Deposal> {
     let leaders = leaderships(&record.roles, &steps);
     let logged = steps
         .iter()
-        .filter(|step| step.logged.event == Event::Candidate);
-    let logged = logged.map(|step| (&*step.logged.node, step.logged.term, step.at_ns));
+        .filter(|it| it.logged.event == Event::Candidate);
+    let logged = Vec::from_iter(logged.map(Step::as_role));
     // Another number may rise with a pre-vote.
-    let polled = record
-        .roles
-        .said
-        .iter()
-        .filter(|_| record.roles.terms_are_kept);
-    let polled = polled.map(|role| (&*role.node, role.term, role.at_ns));
-    let sightings = logged.chain(polled).filter_map(|(node, term, at_ns)| {
+    let polled = (record.roles.said.iter()).filter(|_| record.roles.terms_are_kept);
+    let mut candidacies = Vec::from_iter(logged.iter().chain(polled).filter_map(|role| {
         Some(Candidacy {
-            node,
-            term: term?,
-            at_ns,
+            node: &role.node,
+            term: role.term?,
+            at_ns: role.at_ns,
         })
-    });
-    let mut candidacies = Vec::from_iter(sightings);
+    }));
     candidacies.sort_by_key(|candidacy| (candidacy.term, candidacy.at_ns));
     candidacies.dedup_by_key(|candidacy| candidacy.term);
     candidacies.iter().find_map(|candidacy| {
@@ -124,18 +119,8 @@ fn sole_disturbance_ns(
     leader: &Role,
     timeout_ns: u64,
 ) -> Option<u64> {
-    let begin_ns = |fault: &FaultSpan| {
-        fault
-            .begin
-            .or(fault.inject)
-            .map_or(u64::MAX, |begin| begin.time_ns)
-    };
-    let since = |from_ns: u64| {
-        record.faults.iter().filter(move |fault| {
-            begin_ns(fault) <= candidacy.at_ns
-                && fault.heal.is_none_or(|heal| heal.time_ns >= from_ns)
-        })
-    };
+    let since =
+        |from_ns| (record.faults.iter()).filter(move |it| overlaps(it, from_ns, candidacy.at_ns));
     let recent_ns = candidacy
         .at_ns
         .saturating_sub(timeout_ns.saturating_mul(AFTERMATH_TIMEOUTS));
@@ -164,8 +149,7 @@ fn sole_disturbance_ns(
 
 /// Returns whether at each moment of this time, an update had both begun and succeeded within the last `gap_ns`.
 fn has_no_gap(record: &Record<'_>, from_ns: u64, to_ns: u64, gap_ns: u64) -> bool {
-    let updates = (record.operations.iter())
-        .filter(|update| update.outcome == Outcome::Ok && !is_read(update) && !is_refused(update));
+    let updates = record.operations.iter().filter(has_updated);
     let spans = updates.filter_map(|update| {
         Some((
             update.ended?.time_ns,

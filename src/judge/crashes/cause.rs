@@ -8,6 +8,7 @@ use faults::kinds::{Family, FaultError, Kind};
 use faults::target::FileOperation;
 use histories::{Event, FaultSpan, Point, from_value};
 
+use crate::judge::spans::hits;
 use crate::notes::roles::RoleChange;
 use crate::notes::watch::Checkpoint;
 use crate::notes::{Note, Noted};
@@ -69,7 +70,7 @@ pub(crate) fn is_in_force<N>(fault: &FaultSpan, node: &str, noted: &Noted<N>) ->
         return false;
     };
     let began = fault.begin.is_some_and(|begin| begin.index < noted.index);
-    let hit = fault.targets.iter().any(|target| **target == *node);
+    let hit = hits(fault, node);
     let lasts = |heal: Point| match kind.needs_failpoints() {
         // What follows the restart is what a failpoint is after.
         true => noted.index < heal.index,
@@ -100,9 +101,7 @@ pub(super) fn hindrance_of_newcomer<'a, N>(
     let is_recent = |fault: &FaultSpan, limit_ns: u64| {
         (fault.heal).is_none_or(|heal| exit.time_ns <= heal.time_ns.saturating_add(limit_ns))
     };
-    let renews_it = |fault: &FaultSpan| {
-        empties_nodes(fault) && fault.targets.iter().any(|target| **target == *node)
-    };
+    let renews_it = |fault: &FaultSpan| empties_nodes(fault) && hits(fault, node);
     let renewal = earlier.clone().rfind(|fault| renews_it(fault));
     match renewal.is_some_and(|renewal| !has_joined(nemesis, renewal, node, exit.index)) {
         true => earlier.rfind(|fault| !renews_it(fault) && is_recent(fault, PEERS_RETURN_NS)),

@@ -8,10 +8,11 @@ use faults::schedule::Event;
 use histories::{FaultSpan, History};
 use serde::Serialize;
 
-use super::scene::{Scene, hits, is};
+use super::scene::Scene;
 use super::{Diagnosis, Finding, outage, scene_of};
 use crate::judge::checks::{liveness, recovery};
 use crate::judge::losses;
+use crate::judge::spans::{hits, is};
 use crate::symptom::{Invariant, Responder, SymptomKind};
 
 /// The name of the cause if none fits.

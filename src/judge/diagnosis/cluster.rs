@@ -6,10 +6,11 @@ use faults::schedule::Event;
 use histories::FaultSpan;
 
 use super::finding::Finding;
-use super::scene::{ROLE_LAG_NS, Scene, begin_ns, hits, is};
+use super::scene::{ROLE_LAG_NS, Scene};
 use super::story::{Citation, Line};
 use crate::judge::checks::assertions::{self, Sequel};
 use crate::judge::checks::{drivers, logs, node_exits, replicas};
+use crate::judge::spans::{begin_ns, hits, is};
 use crate::notes::Note;
 use crate::notes::drivers::TestEnded;
 use crate::notes::ending::{Nodes, Recovery, Replicas};
@@ -163,12 +164,8 @@ pub(super) fn nodes_down(scene: &Scene<'_>) -> Vec<Finding> {
     else {
         return Vec::new();
     };
-    let is_damaged = |node| {
-        scene
-            .faults
-            .iter()
-            .any(|fault| hits(fault, node) && is(fault, Kind::damage_lasts))
-    };
+    let is_damaged =
+        |node| (scene.faults.iter()).any(|it| hits(it, node) && is(it, Kind::damage_lasts));
     let down = nodes.problems.iter().filter(|(node, _)| !is_damaged(node));
     Vec::from_iter(down.filter_map(|(node, why)| {
         let text = format!(
@@ -197,14 +194,9 @@ pub(super) fn nodes_down(scene: &Scene<'_>) -> Vec<Finding> {
         if let Some(silent) = polls.take_while(|role| !role.answers).last() {
             finding.from_ns = silent.at_ns.saturating_sub(ROLE_LAG_NS);
             finding.focus_ns = silent.at_ns;
-            finding.evidence.insert(
-                0,
-                Line {
-                    at_ns: silent.at_ns,
-                    text: format!("{node} stops reporting a role for good"),
-events: scene.cite_reports(&scene.main, silent.at_ns..=silent.at_ns, |reporter, _| reporter == node),
-                },
-            );
+            let (at_ns, text) = (silent.at_ns, format!("{node} stops reporting a role for good"));
+            let events = scene.cite_reports(&scene.main, at_ns..=at_ns, |own, _| own == node);
+            finding.evidence.insert(0, Line::new(at_ns, text, events));
         }
         Some(finding)
     }))

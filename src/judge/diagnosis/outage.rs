@@ -14,7 +14,7 @@ use super::story::Line;
 use crate::judge::checks::liveness;
 use crate::judge::checks::recovery::has_recovered;
 use crate::judge::roles::{Change, State, states};
-use crate::judge::values::{is_read, is_refused};
+use crate::judge::values::{has_updated, is_read};
 use crate::notes::Note;
 use crate::notes::ending::{ReadBack, Recovery};
 use crate::notes::events::Step;
@@ -90,7 +90,10 @@ fn doings(scene: &Scene<'_>, finding: &Finding) -> Vec<String> {
         });
         let changes = states(&node, roles, steps, &scene.faults);
         let clauses = clauses(&changes, stood.count() as u64, finding);
-        (!clauses.is_empty()).then(|| format!("{node} {}.", clauses.join(", ")))
+        Some(match clauses.split_last()? {
+            (only, []) => format!("{node} {only}."),
+            (last, others) => format!("{node} {}, and {last}.", others.join(", ")),
+        })
     }));
     if let Some(first) = sentences.first_mut() {
         first.insert_str(0, "In that time, ");
@@ -137,10 +140,8 @@ fn clauses(changes: &[Change], logged_candidacies: u64, finding: &Finding) -> Ve
 /// Returns the finding about a cluster that took updates again, but answered none of the final reads.
 fn no_reads(scene: &Scene<'_>) -> Option<Finding> {
     let noted = ReadBack::last(&scene.nemesis).filter(|_| has_recovered(&scene.nemesis))?;
-    let (at_ns, limit_ns) = (
-        noted.time_ns,
-        noted.ok()?.limit_ms.saturating_mul(1_000_000),
-    );
+    let at_ns = noted.time_ns;
+    let limit_ns = noted.ok()?.limit_ms.saturating_mul(1_000_000);
     let text = format!(
         "updates succeeded again, but no read has for {}",
         span(limit_ns)
@@ -176,8 +177,7 @@ fn leaderless_in_the_end(scene: &Scene<'_>) -> Option<Gap> {
 fn since_last_update(scene: &Scene<'_>) -> Gap {
     let at_ns = Recovery::last(&scene.nemesis).map_or(scene.end_ns(), |noted| noted.time_ns);
     let operations = scene.history.operations();
-    let updates = (operations.iter())
-        .filter(|it| it.outcome == Outcome::Ok && !is_read(it) && !is_refused(it));
+    let updates = operations.iter().filter(has_updated);
     let ends_ns = updates.map(|it| end_ns(&it)).filter(|it| *it <= at_ns);
     (ends_ns.max().unwrap_or(0), at_ns, None)
 }
@@ -217,19 +217,9 @@ pub(super) fn leaderless_terms(scene: &Scene<'_>, finding: &Finding) -> Option<[
     let [(_, roles, steps)] = &scene.raft_groups_of(finding)[..] else {
         return None;
     };
-    let polled = roles
-        .said
-        .iter()
-        .map(|role| (role.at_ns, role.leads, role.term));
-    let logged = steps.iter().map(|step| {
-        (
-            step.at_ns,
-            step.logged.event == Event::Leader,
-            step.logged.term,
-        )
-    });
     let (mut terms, mut led) = (BTreeSet::new(), BTreeSet::new());
-    for (at_ns, leads, term) in polled.chain(logged) {
+    for report in (roles.said.iter().cloned()).chain(steps.iter().map(Step::as_role)) {
+        let (at_ns, leads, term) = (report.at_ns, report.leads, report.term);
         led.extend(term.filter(|_| leads));
         terms.extend(term.filter(|_| leads || (finding.from_ns..=finding.at_ns).contains(&at_ns)));
     }

@@ -4,10 +4,11 @@
 use checkers::results::Check;
 
 use super::finding::Finding;
-use super::scene::{Scene, begin_ns};
+use super::scene::Scene;
 use super::story::{Citation, Line};
 use crate::judge::checks::{joins, pre_vote, replicas};
 use crate::judge::record::Record;
+use crate::judge::spans::begin_ns;
 use crate::notes::ending::Unjoined;
 use crate::notes::images::Unserved;
 use crate::notes::setup::Unformed;

@@ -12,6 +12,7 @@ use super::finding::{self, Finding};
 use super::story;
 use super::story::{Citation, Line};
 use crate::judge::checks::{digests, replicas};
+use crate::judge::spans::{hits, is, overlaps};
 use crate::notes::Note;
 use crate::notes::events::{Logged, Step};
 use crate::notes::groups::Group;
@@ -263,9 +264,7 @@ impl<'a> Scene<'a> {
         from_ns: u64,
         to_ns: u64,
     ) -> impl DoubleEndedIterator<Item = &FaultSpan> {
-        self.faults.iter().filter(move |fault| {
-            begin_ns(fault) <= to_ns && fault.heal.is_none_or(|heal| heal.time_ns >= from_ns)
-        })
+        (self.faults.iter()).filter(move |fault| overlaps(fault, from_ns, to_ns))
     }
 
     pub(super) fn nodes(&self) -> &[String] {
@@ -313,20 +312,4 @@ pub(crate) fn witnesses(history: &History, anomaly: &Anomaly) -> Vec<Operation> 
 
 pub(super) fn end_ns(operation: &Operation) -> u64 {
     operation.ended.unwrap_or(operation.invoked).time_ns
-}
-
-pub(super) fn begin_ns(fault: &FaultSpan) -> u64 {
-    fault
-        .begin
-        .or(fault.inject)
-        .map_or(0, |point| point.time_ns)
-}
-
-pub(super) fn hits(fault: &FaultSpan, node: &str) -> bool {
-    fault.targets.iter().any(|target| **target == *node)
-}
-
-/// Returns whether the fault's kind has a property.
-pub(super) fn is(fault: &FaultSpan, property: fn(Kind) -> bool) -> bool {
-    fault.kind.parse().is_ok_and(property)
 }

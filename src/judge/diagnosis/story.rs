@@ -13,8 +13,9 @@ use histories::{FaultSpan, Operation, Outcome, Value};
 use serde::{Deserialize, Serialize};
 
 use super::finding::Finding;
-use super::scene::{ROLE_LAG_NS, Scene, end_ns, hits, is};
+use super::scene::{ROLE_LAG_NS, Scene, end_ns};
 use crate::judge::checks::raft;
+use crate::judge::spans::{hits, is};
 use crate::judge::values::{is_read, is_refused};
 use crate::judge::words::describe_operation;
 use crate::notes::Note;
@@ -38,12 +39,11 @@ pub(super) fn tell(scene: &Scene<'_>, finding: &Finding) -> (Vec<Line>, u64) {
     let faults = faults(scene, finding)
         .into_iter()
         .map(|fault| of_fault(scene, fault, finding));
-    let mut lines = Vec::from_iter(
-        faults
-            .chain(elections(scene, finding))
-            .chain(snapshots(scene, finding))
-            .chain(exits(scene, finding)),
-    );
+    let mut lines = Vec::from_iter(faults.chain(elections(scene, finding)));
+    for (group, _, steps) in scene.raft_groups_of(finding) {
+        lines.extend(snapshots(scene, finding, &group, &steps));
+    }
+    lines.extend(exits(scene, finding));
     lines.sort_by_key(|line| line.at_ns.abs_diff(finding.focus_ns));
     let room = LINES_MAX.saturating_sub(finding.evidence.len());
     let omitted = lines.len().saturating_sub(room) as u64;
@@ -183,16 +183,14 @@ fn elections_in(
     roles: &Roles,
     steps: &[Step],
 ) -> Vec<Line> {
-    let logged = steps
-        .iter()
-        .filter(|step| step.logged.event == Event::Leader);
-    let logged = logged.map(|step| (step.at_ns, &step.logged.node, step.logged.term));
-    let polled = roles
-        .said
-        .iter()
-        .filter(|role| role.leads)
-        .map(|role| (role.at_ns, &role.node, role.term));
-    let mut claims = Vec::from_iter(polled.chain(logged.filter(|(.., term)| term.is_some())));
+    let logged = Vec::from_iter(
+        steps
+            .iter()
+            .map(Step::as_role)
+            .filter(|it| it.term.is_some()),
+    );
+    let claims = roles.said.iter().chain(&logged).filter(|role| role.leads);
+    let mut claims = Vec::from_iter(claims.map(|role| (role.at_ns, &role.node, role.term)));
     claims.sort_unstable();
     let mut told = BTreeSet::new();
     claims.retain(|(_, node, term)| term.is_none() || told.insert((*node, *term)));
@@ -244,16 +242,7 @@ fn elections_in(
 
 /// Returns each node's last snapshot event of each kind. Nodes take snapshots all the time, so
 /// that counts only before a restart, which loads it.
-fn snapshots(scene: &Scene<'_>, finding: &Finding) -> Vec<Line> {
-    let groups = scene.raft_groups_of(finding);
-    Vec::from_iter(
-        groups
-            .iter()
-            .flat_map(|(group, _, steps)| snapshots_in(scene, finding, group, steps)),
-    )
-}
-
-fn snapshots_in(scene: &Scene<'_>, finding: &Finding, group: &Group, steps: &[Step]) -> Vec<Line> {
+fn snapshots(scene: &Scene<'_>, finding: &Finding, group: &Group, steps: &[Step]) -> Vec<Line> {
     let place = in_raft_group(group.raft_group());
     let mut times_ns: BTreeMap<_, Vec<u64>> = BTreeMap::new();
     let is_in_time = |at_ns| (finding.from_ns..=finding.at_ns).contains(&at_ns);
@@ -309,11 +298,8 @@ fn exits(scene: &Scene<'_>, finding: &Finding) -> Vec<Line> {
         .filter(|noted| (finding.from_ns..finding.at_ns).contains(&noted.time_ns));
     Vec::from_iter(exits.filter_map(|noted| {
         let (index, at_ns, exit) = (noted.index, noted.time_ns, noted.ok()?);
-        (finding.concerns(&exit.node) && told.insert(exit.node.clone())).then(|| Line {
-            at_ns,
-            text: exit.summary().to_owned(),
-            events: vec![Citation::Note(index)],
-        })
+        (finding.concerns(&exit.node) && told.insert(exit.node.clone()))
+            .then(|| Line::new(at_ns, exit.summary().to_owned(), [Citation::Note(index)]))
     }))
 }
 

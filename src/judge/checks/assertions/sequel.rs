@@ -3,6 +3,7 @@
 use faults::kinds::Kind;
 use histories::{FaultSpan, Point};
 
+use crate::judge::spans::hits;
 use crate::notes::Noted;
 use crate::notes::incidents::NodeExit;
 
@@ -36,10 +37,8 @@ pub(crate) struct Lives<'a> {
 impl Lives<'_> {
     /// Returns the sequel of a failure under `fault`.
     pub(super) fn sequel(&self, node: &str, failed_ns: u64, fault: &FaultSpan) -> Sequel {
-        let hits = |other: &&FaultSpan| {
-            other.inject.is_some() && other.targets.iter().any(|target| **target == *node)
-        };
-        let faults = Vec::from_iter(self.faults.iter().filter(hits));
+        let own = |other: &&FaultSpan| other.inject.is_some() && hits(other, node);
+        let faults = Vec::from_iter(self.faults.iter().filter(own));
         let fair_ns = failed_ns.saturating_add(SLACK_NS);
         // Other faults, such as a pause, may delay the exit.
         let delaying = faults.iter().filter(|other| time_ns(other.begin) < fair_ns);

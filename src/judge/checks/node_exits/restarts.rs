@@ -7,6 +7,7 @@ use histories::FaultSpan;
 
 use super::NAME;
 use crate::judge::crashes::{Incident, Standing};
+use crate::judge::spans::overlaps;
 use crate::units::{amount, span};
 
 const NS_PER_MS: u64 = 1_000_000;
@@ -70,12 +71,7 @@ impl Restarts {
         let first = exits.row_ns.len().checked_sub(length);
         if let Some(first_ns) = first.and_then(|first| exits.row_ns.get(first)) {
             // A node may exit until its cluster is back, and rely on its supervisor for that.
-            let is_near = |fault: &FaultSpan| {
-                let begun = fault.begin.or(fault.inject);
-                let healed_ns = fault.heal.map_or(u64::MAX, |it| it.time_ns);
-                begun.is_some_and(|it| it.time_ns <= at_ns)
-                    && healed_ns.saturating_add(gap_ns) >= *first_ns
-            };
+            let is_near = |fault| overlaps(fault, first_ns.saturating_sub(gap_ns), at_ns);
             let (node, took) = (&exit.node, span(at_ns.saturating_sub(*first_ns)));
             self.loops[usize::from(faults.iter().any(is_near))].get_or_insert_with(|| {
                 let crash = String::from_iter(exit.crash.iter().map(|crash| format!(": {crash}")));

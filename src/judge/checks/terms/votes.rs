@@ -11,6 +11,7 @@ use faults::schedule::Event;
 use histories::FaultSpan;
 
 use super::Breach;
+use crate::judge::spans::hits;
 use crate::notes::Note;
 use crate::notes::events::{Step, term_name};
 use crate::notes::incidents::NodeExit;
@@ -134,10 +135,6 @@ fn may_undo(fault: &FaultSpan, node: &str, from_ns: u64, to_ns: u64) -> bool {
         });
     may && fault.begin.is_none_or(|it| it.time_ns <= to_ns)
         && fault.heal.is_none_or(|it| it.time_ns >= from_ns)
-}
-
-fn hits(fault: &FaultSpan, node: &str) -> bool {
-    fault.targets.iter().any(|it| **it == *node)
 }
 
 fn describe(step: &Step) -> String {

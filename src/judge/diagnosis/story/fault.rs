@@ -7,8 +7,9 @@ use histories::{FaultSpan, Value};
 
 use super::{Citation, Line};
 use crate::judge::diagnosis::finding::Finding;
-use crate::judge::diagnosis::scene::{Scene, begin_ns, is};
+use crate::judge::diagnosis::scene::Scene;
 use crate::judge::losses;
+use crate::judge::spans::{begin_ns, is};
 use crate::units::seconds;
 
 pub(super) fn of_fault(scene: &Scene<'_>, fault: &FaultSpan, finding: &Finding) -> Line {

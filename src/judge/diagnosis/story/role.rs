@@ -5,7 +5,8 @@ use faults::schedule::Event;
 use histories::Operation;
 
 use super::Citation;
-use crate::judge::diagnosis::scene::{Scene, begin_ns, end_ns, hits, is};
+use crate::judge::diagnosis::scene::{Scene, end_ns};
+use crate::judge::spans::{begin_ns, hits, is};
 use crate::notes::Note;
 use crate::notes::events::Logged;
 use crate::notes::incidents::NodeExit;

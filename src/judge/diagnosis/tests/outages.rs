@@ -21,9 +21,9 @@ fn each_node_is_told_with_its_roles_and_its_candidacies() {
         remarks(&steps),
         [
             "In that time, n1 claimed to lead for 1.0 s, was a candidate for 13.0 s, \
-             stood for election at least 1 time, stayed in term 2.",
+             stood for election at least 1 time, and stayed in term 2.",
             "n2 did not lead for 2.0 s, was a candidate for 12.0 s, stood for election 2 times, \
-             went from term 2 to 4.",
+             and went from term 2 to 4.",
             "n3 was down for 10.0 s.",
             "Elections kept failing: no node was seen to lead in terms 3 to 4."
         ]
@@ -33,7 +33,10 @@ fn each_node_is_told_with_its_roles_and_its_candidacies() {
 #[test]
 fn terms_alone_show_a_node_that_keeps_trying() {
     let told = remarks(&format!("n2 follows 3; n2 follows 9; {UNRECOVERED}"));
-    assert_eq!(told[1], "n2 did not lead for 3.0 s, went from term 2 to 9.");
+    assert_eq!(
+        told[1],
+        "n2 did not lead for 3.0 s, and went from term 2 to 9."
+    );
 }
 
 #[test]
@@ -41,7 +44,7 @@ fn a_leader_that_stepped_down_is_not_said_to_have_led_on() {
     let steps = format!("leader {{:leader :n1 :term 2}}; n1 follows 2; wait 8000; {UNRECOVERED}");
     assert_eq!(
         remarks(&steps)[0],
-        "In that time, n1 claimed to lead for 2.0 s, did not lead for 10.0 s, stayed in term 2."
+        "In that time, n1 claimed to lead for 2.0 s, did not lead for 10.0 s, and stayed in term 2."
     );
 }
 
