@@ -135,7 +135,8 @@ def answered(claim, node, role, words, comment, position, state):
 
 
 def verify_role(claim, node, words):
-    found = re.fullmatch(r"(leader|follower|not leading|seen to lead|seen to step down)(?:,| from)?(?: term (\d+))?(.*)", words)
+    roles = "leader|follower|not leading|seen to lead|seen to step down"
+    found = re.fullmatch(rf"({roles})(?:,| from)?(?: term (\d+))?(.*)", words)
     require(found, "the verifier does not know this role")
     role, term, when = found[1], number(found[2]), found[3].strip(" ats")
     cited, reports = claim.notes("role", "logged"), claim.history.notes("role", "logged", node=node)
@@ -143,7 +144,8 @@ def verify_role(claim, node, words):
     raft_groups = {report["value"].get("raft_group") for report in reports} - {None}
     require(len(raft_groups) < 2, "the node has a role in each of several Raft groups")
     require(first in reports and last in reports, "the role is that of another node")
-    require((leads(first), term_of(first)) == (role not in ("follower", "not leading"), term), "the node reported another role")
+    has_led = role not in ("follower", "not leading")
+    require((leads(first), term_of(first)) == (has_led, term), "the node reported another role")
     named = first["value"].get("role") or first["value"].get("event")
     require(role != "follower" or named == "follower", "the node did not call itself a follower")
     require(not when or is_time(when, last["time"]), "the role was seen at another time")
