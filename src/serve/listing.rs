@@ -27,16 +27,20 @@ impl Query {
         self.0.get(name).map(|it| &**it).filter(|it| !it.is_empty())
     }
 
-    /// Links to the list with one value changed. Unlike a form, the address outlasts a reload.
-    fn link(&self, name: &str, value: &str, text: &str) -> Markup {
+    /// Returns the address of this list with one value changed.
+    fn with(&self, name: &str, value: &str) -> String {
         let mut pairs = self.0.clone();
         pairs.insert(name.to_owned(), value.to_owned());
-        pairs.retain(|name, value| !value.is_empty() && name != "token");
-        let query = form_urlencoded::Serializer::new(String::new())
+        pairs.retain(|_, value| !value.is_empty());
+        form_urlencoded::Serializer::for_suffix("?".to_owned(), 1)
             .extend_pairs(pairs)
-            .finish();
+            .finish()
+    }
+
+    /// Unlike the choice in a form, the address outlasts a reload.
+    fn link(&self, name: &str, value: &str, text: &str) -> Markup {
         let is_current = self.get(name).unwrap_or_default() == value;
-        html! { a.chip href={ "?" (query) "#entries" } aria-current=[is_current.then_some("true")] { (text) } " " }
+        html! { a.chip href={ (self.with(name, value)) "#entries" } aria-current=[is_current.then_some("true")] { (text) } " " }
     }
 }
 
@@ -100,7 +104,10 @@ pub(super) fn page(store: &Store, folder: &Path, query: &str) -> io::Result<Stri
         } } }
         @if entries.is_empty() && paths.is_empty() { p { "This directory is empty." } }
     };
-    let head = html! { style { (STYLE) } @if is_live { meta http-equiv="refresh" content="2"; } };
+    // An address with a fragment would not be loaded again.
+    let again = format!("2; url={}", query.with("night", ""));
+    let head =
+        html! { style { (STYLE) } @if is_live { meta http-equiv="refresh" content=(again); } };
     Ok(document(&name(folder), &head, &body))
 }
 

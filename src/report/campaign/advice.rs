@@ -90,7 +90,7 @@ pub(super) fn next_step(summary: &Summary, progress: Progress, cells: &[CellView
             .to_owned()
     } else if let Some(problem) = summary.problems.first() {
         format!("Mend what left it incomplete: {problem}.")
-    } else if let Some(step) = against_undecided_runs(summary) {
+    } else if let Some(step) = against_undecided_runs(summary, cells) {
         step
     } else if let Some(fault) = refused
         .clone()
@@ -155,13 +155,15 @@ fn for_coverage(summary: &Summary, cell: &CellView<'_>) -> String {
 }
 
 /// Returns the most common remedy, if runs without a verdict are why the campaign has none.
-fn against_undecided_runs(summary: &Summary) -> Option<String> {
-    let undecided = summary
-        .runs
+fn against_undecided_runs(summary: &Summary, cells: &[CellView<'_>]) -> Option<String> {
+    let failing = cells
         .iter()
-        .filter(|run| run.verdict == Verdict::Unknown);
+        .filter(|it| summary.undecided(it.name, &it.runs).is_some());
     let mut remedies: BTreeMap<&str, u64> = BTreeMap::new();
-    for run in undecided.filter(|_| summary.verdict == Verdict::Unknown) {
+    for run in failing
+        .flat_map(|it| &it.runs)
+        .filter(|run| run.verdict == Verdict::Unknown)
+    {
         *remedies.entry(remedy(run)).or_default() += 1;
     }
     let (remedy, count) = remedies.into_iter().max_by_key(|(_, count)| *count)?;

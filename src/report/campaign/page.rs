@@ -123,7 +123,7 @@ fn problem(view: &ProblemView<'_>, link: Link<'_>) -> Markup {
         .problem
         .explanation
         .as_ref()
-        .map(|it| ("its minimal plan", &it.plan));
+        .map(|it| (it.plan_title(), &it.plan));
     let report = view
         .report
         .as_ref()

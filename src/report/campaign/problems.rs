@@ -75,7 +75,10 @@ impl<'a> ProblemView<'a> {
             .and_then(|_| problem.explanation.as_ref()?.diagnosis.as_ref())
             .filter(|_| minimal_folder.iter().all(|it| place.has(it)));
         let example = match minimal_story {
-            Some(_) => minimal_folder.zip(Some("a run of its minimal plan".to_owned())),
+            Some(_) => minimal_folder.zip(
+                (problem.explanation.as_ref())
+                    .map(|it| format!("a run of its {}", it.plan_title())),
+            ),
             None => folder
                 .clone()
                 .zip(problem.seed.map(|seed| format!("seed {seed}"))),

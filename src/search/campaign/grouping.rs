@@ -39,7 +39,7 @@ pub(super) fn problems(summary: &Summary) -> Vec<Problem> {
             run.explanation().is_none(),
             found.root().is_none(),
             // The order in which runs end differs between a campaign and its shards.
-            (run.number == 0, run.number, run.seed),
+            (run.number, run.seed),
         )
     });
     let mut by_clue = ByClue::default();

@@ -81,7 +81,8 @@ impl Summary {
         })
     }
 
-    fn undecided(&self, cell: &str, runs: &[&RunSummary]) -> Option<(Exit, String)> {
+    /// Returns why a cell's undecided runs are more than the campaign tolerates.
+    pub(crate) fn undecided(&self, cell: &str, runs: &[&RunSummary]) -> Option<(Exit, String)> {
         let is_undecided = |run: &RunSummary| run.verdict == Verdict::Unknown;
         let undecided = self.runs.iter().filter(|run| is_undecided(run)).count();
         let are_too_many = 100.0 * undecided as f64

@@ -90,6 +90,42 @@ fn a_campaign_that_an_option_limits_asks_to_drop_that() {
 
 #[test]
 #[ignore = "slow, in CI"]
+fn what_kept_runs_from_a_verdict_or_from_their_faults_is_named() {
+    if !has_namespaces() {
+        return;
+    }
+    let (_lock, store) = (cluster_lock(), store());
+    let line = "whitewater campaign --runs 3 --jobs 3 --run-time 3s --rate 100 --nodes 3 --scenarios none \
+                --undecided 100% --seed 1";
+    let [missing, plain, whole] = [
+        ("1", "--plain --binary ./none"),
+        ("2", "--plain"),
+        ("3", ""),
+    ]
+    .map(|(name, options)| Results::of(store.path(), &format!("{line} {options}"), name));
+    let advice = missing.advice();
+    assert!(
+        advice.starts_with("Get a verdict from every run") && advice.contains("none"),
+        "{advice}"
+    );
+    assert!(plain.valid_runs() > missing.valid_runs());
+
+    let advice = plain.advice();
+    assert!(
+        advice.starts_with("This machine does not allow"),
+        "{advice}"
+    );
+    let refused = |it: &Results| {
+        it.runs()
+            .iter()
+            .map(|run| run["unavailable"].as_array().unwrap().len())
+            .sum::<usize>()
+    };
+    assert!(refused(&whole) < refused(&plain));
+}
+
+#[test]
+#[ignore = "slow, in CI"]
 fn a_campaign_that_was_cut_short_is_resumed_and_its_merge_completed() {
     let (_lock, store) = (cluster_lock(), store());
     let (here, line) = (store.path(), format!("{CALM} --runs 6"));

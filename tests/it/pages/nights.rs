@@ -219,3 +219,32 @@ fn serve_opens_on_the_nights_with_the_history_of_each_failure() {
     );
     assert!(!browser.text("#history").contains("restart"));
 }
+
+#[test]
+#[ignore = "slow, in CI"]
+fn a_filter_outlasts_the_reloads_of_a_live_run() {
+    let (store, Some(mut browser)) = (store(), Browser::start()) else {
+        return;
+    };
+    for name in ["live", "dead"] {
+        fs::create_dir(store.path().join(name)).unwrap();
+        fs::write(store.path().join(name).join("plan.toml"), "").unwrap();
+    }
+    let claim = fs::File::open(store.path().join("live")).unwrap();
+    claim.lock().unwrap();
+    let (_server, address) =
+        Server::start(&["serve", "--port", "0", "--store", text(store.path())]);
+    let url = format!("http://{address}/?verdict=running#entries");
+    browser.call("Page.navigate", json!({ "url": url }));
+    browser.until("document.querySelector('#entries') !== null");
+    fs::write(store.path().join("draft"), "further on").unwrap();
+    fs::rename(
+        store.path().join("draft"),
+        store.path().join("live/progress.txt"),
+    )
+    .unwrap();
+    browser.until(
+        "['further on', 'dead/', 'running'].map((it) => document.body?.textContent.includes(it)).join() === 'true,false,true'
+         && document.querySelector('[aria-current]').textContent === 'running'",
+    );
+}
