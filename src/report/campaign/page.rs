@@ -53,7 +53,7 @@ pub(crate) fn render(view: &View<'_>, address: Option<&str>) -> String {
         header {
             @if let Some(folder) = address { nav { a href="/" { "all nights" } a href=(folder) { "this night's directory" } } }
             h1 { (tested) " " (badges(headline)) }
-            p #outcome .reason.lines { strong { (shortened(&headline.reason, REASON_COLUMNS_MAX)) } }
+            p #outcome .reason.lines { strong { (with_code(&shortened(&headline.reason, REASON_COLUMNS_MAX))) } }
             @for gap in view.gaps.iter().take(ROWS_MAX) { p.warning.caveat { (gap) } }
             p #totals .muted { (view.totals[0]) br; (view.totals[1]) }
         }

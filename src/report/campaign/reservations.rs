@@ -86,12 +86,12 @@ impl Reservation {
             },
             is_warning: false,
         });
-        let refused = not_tried(refused).map(|text| Reservation {
+        let alike = refused.chunk_by(|one, other| one.cause == other.cause);
+        let refused = alike.filter_map(not_tried).map(|text| Reservation {
             text,
             is_warning: true,
         });
         refused
-            .into_iter()
             .chain(obligations)
             .chain(off)
             .chain(crashes)

@@ -62,7 +62,7 @@ pub(crate) struct Coverage {
     pub faults: Topic,
     pub faults_of_walks: Topic,
     pub scenarios: Topic,
-    /// The faults that the machine has refused, and that took effect in no other run.
+    /// The faults that the machine has refused, and that took effect in no other run, by cause.
     pub refused: Vec<UnavailableFault>,
 }
 
@@ -153,6 +153,7 @@ impl Coverage {
             scenarios: Topic::planned(&scope.scenarios),
             refused: refused.into_values().cloned().collect(),
         };
+        coverage.refused.sort_by_key(|fault| fault.cause.clone());
         coverage.count_scenarios(runs, |name| {
             stored.is_none_or(|it| it.scenarios.contains_key(name))
         });
