@@ -41,6 +41,7 @@ use crate::limits::Budget;
 use crate::model::{Model, brief};
 use crate::results::{Check, CoreOperation, Counterexample};
 pub(crate) use place::first_bad_return;
+pub use reasons::describe_process;
 use shrink::{Shrunk, Smallest};
 
 /// The check's name.

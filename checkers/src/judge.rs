@@ -352,7 +352,7 @@ fn progress<Op: Clone + Eq + std::hash::Hash>(
             "; stuck where operation {} of process {} {}, with {under_way} under way and {unknown} of \
              unknown outcome",
             operation.invoked.index,
-            operation.process,
+            operations.events().client(operation.process),
             if moment & 1 == 1 { "ends" } else { "begins" },
         )
     });

@@ -66,9 +66,10 @@ mod testing;
 
 pub use analyses::{Consistency, Contention, starting_balances};
 pub use engines::oracle;
+pub use explain::describe_process;
 pub use judge::{JudgeError, Judgement, linearizability_of};
 pub use limits::{Cancel, Limits};
-pub use model::{Access, RegisterView};
+pub use model::{Access, RegisterView, abridged, brief};
 pub use model::{Interval, Proposal};
 pub use model::{Model, ModelError, NilReads};
 pub use results::{Anomaly, Check, Counterexample, Findings, Pattern, Report, Verdict};

@@ -8,7 +8,7 @@ mod recorded;
 mod view;
 
 use std::fmt::Debug;
-use std::hash::Hash;
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
 
 use histories::{Operation, Value};
 
@@ -19,7 +19,7 @@ pub(crate) use recorded::{Recorded, is_blank, is_done, is_known, key_of, require
 pub use view::{Access, RegisterView};
 
 /// Messages abbreviate values longer than this many characters.
-const BRIEF_MAX: usize = 60;
+const BRIEF_MAX: usize = 128;
 
 /// A sequential specification: an initial state and a pure step.
 ///
@@ -387,16 +387,25 @@ pub struct Interval<Op> {
     pub ends: Option<u64>,
 }
 
-/// Abbreviates a long value for a message, keeping its start and end.
-pub(crate) fn brief(text: &str) -> String {
+/// Abbreviates a long value for a message.
+#[doc(hidden)]
+pub fn brief(text: &str) -> String {
+    abridged(text, BRIEF_MAX)
+}
+
+/// Shortens text to `characters`. A hash of the whole takes the place of its middle, so that texts
+/// which differ still look different.
+#[doc(hidden)]
+pub fn abridged(text: &str, characters: usize) -> String {
     let count = text.chars().count();
-    if count <= BRIEF_MAX {
+    if count <= characters {
         return text.to_owned();
     }
-    let half = BRIEF_MAX / 2 - 1;
-    let head: String = text.chars().take(half).collect();
-    let tail: String = text.chars().skip(count - half).collect();
-    format!("{head}…{tail}")
+    let hash = BuildHasherDefault::<DefaultHasher>::new().hash_one(text);
+    let mark = format!("…#{:06x}…", hash >> 40);
+    let kept = characters.saturating_sub(mark.chars().count()) / 2;
+    let (head, tail) = (text.chars().take(kept), text.chars().skip(count - kept));
+    head.chain(mark.chars()).chain(tail).collect()
 }
 
 /// Formats a value for a message, abbreviated if it is long.

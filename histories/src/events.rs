@@ -10,6 +10,7 @@ mod processes;
 mod steps;
 mod values;
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
@@ -66,6 +67,8 @@ pub struct Events {
     /// The positions of the nemesis' events.
     pub(crate) nemesis: Vec<u32>,
     pub(crate) processes: Processes,
+    /// What the file calls the client of each process, where that is not its number.
+    pub client_names: BTreeMap<u64, String>,
     pub(crate) symbols: Symbols,
     pub(crate) table: Values,
     /// Descriptions of the repairs made while reading the file.
@@ -184,6 +187,11 @@ impl Events {
     #[inline]
     pub fn process(&self, position: usize) -> Process {
         self.processes.process(self.slots[position])
+    }
+
+    /// Returns what the file calls the client of a process.
+    pub fn client(&self, process: u64) -> String {
+        (self.client_names.get(&process).cloned()).unwrap_or_else(|| process.to_string())
     }
 
     /// Returns the node of the event at `position`.

@@ -104,23 +104,24 @@ impl History {
     /// precedes a completion with the same index. An operation with a known outcome but no end
     /// completes after all other events.
     pub fn from_operations(operations: &[Operation]) -> History {
-        History::with_finals(operations, &HashSet::new())
+        let mut history = History::default();
+        history.rebuild(operations, &HashSet::new());
+        history
     }
 
     /// Replaces the events by those of `operations`, as [`History::from_operations`] makes them.
     /// An operation stays final if its invocation keeps its index.
     pub fn replace_operations(&mut self, operations: &[Operation]) {
-        let finals = self.operations().finals().collect();
-        self.events = History::with_finals(operations, &finals).events;
+        self.rebuild(operations, &self.operations().finals().collect());
     }
 
     /// Marks as final the operations whose invocations have these indexes, and keeps only the
     /// clients' events.
     pub fn mark_finals(&mut self, finals: &HashSet<u64>) {
-        self.events = History::with_finals(&self.operations().to_vec(), finals).events;
+        self.rebuild(&self.operations().to_vec(), finals);
     }
 
-    fn with_finals(operations: &[Operation], finals: &HashSet<u64>) -> History {
+    fn rebuild(&mut self, operations: &[Operation], finals: &HashSet<u64>) {
         let points = operations
             .iter()
             .flat_map(|operation| operation.ended.into_iter().chain([operation.invoked]));
@@ -145,10 +146,8 @@ impl History {
         }
         pairs.sort_unstable();
         columns.pairs = Some(pairs);
-        History {
-            events: columns,
-            ..History::default()
-        }
+        columns.client_names = std::mem::take(&mut self.events.client_names);
+        self.events = columns;
     }
 }
 

@@ -164,7 +164,7 @@ mod tests {
         let value = to_value(&note);
         assert_eq!(
             value.to_string(),
-            r#"{"took_ms" 5, "seed" "18446744073709551615", "share" "0.25", "leader" nil, "#
+            r#"{"took_ms" 5, "seed" 18446744073709551615, "share" "0.25", "leader" nil, "#
                 .to_owned()
                 + r#""losses" ["everything" {"rename" {"from" "a", "to" "17"}}], "#
                 + r#""terms" {"2" -1}, "other" {1 true}}"#

@@ -217,6 +217,7 @@ impl fmt::Display for Value {
             Value::Nil => f.write_str("nil"),
             Value::Bool(truth) => write!(f, "{truth}"),
             Value::Int(number) => write!(f, "{number}"),
+            Value::Text(text) if is_large_integer(text) => f.write_str(text),
             Value::Text(text) => write!(f, "{text:?}"),
             Value::List(values) => {
                 f.write_str("[")?;
@@ -234,6 +235,12 @@ impl fmt::Display for Value {
             }
         }
     }
+}
+
+fn is_large_integer(text: &str) -> bool {
+    let digits = text.strip_prefix('-').unwrap_or(text).as_bytes();
+    let is_integer = matches!(digits, [b'1'..=b'9', ..]) && digits.iter().all(u8::is_ascii_digit);
+    is_integer && text.parse::<i64>().is_err()
 }
 
 #[cfg(test)]

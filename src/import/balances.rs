@@ -25,7 +25,8 @@ pub(crate) fn infer(history: &mut History, criteria: &mut Criteria) -> Option<St
         ));
     }
     if let Some((initial, rest)) = rest_to_judge(history, criteria) {
-        history.events = rest.events;
+        let names = std::mem::replace(&mut history.events, rest.events).client_names;
+        history.events.client_names = names;
         let note = format!(
             "the first read does not show the initial balances, so the order is checked from that \
              read, {initial}, and earlier operations count as of unknown outcome (set them with \

@@ -3,11 +3,11 @@
 use histories::{EventType, Format, History, Process, Value};
 
 use super::arguments::READS;
-use crate::terminal::shortened;
 
 /// The example is from this many events at the start.
 const EVENTS_MAX: usize = 1_000;
-const VALUE_COLUMNS_MAX: usize = 60;
+/// How many clients have their numbers told.
+const CLIENTS_MAX: usize = 20;
 
 /// Returns the lines for the details of the verdict. A run's own history needs none.
 pub(crate) fn describe(history: &History, format: Format) -> Vec<String> {
@@ -23,6 +23,10 @@ pub(crate) fn describe(history: &History, format: Format) -> Vec<String> {
     };
     let mut lines = Vec::from_iter(reading.map(|reading| format!("read as {reading}")));
     lines.extend(example(history));
+    // JSON and the states of locks have only the numbers.
+    let clients = history.events.client_names.iter().take(CLIENTS_MAX);
+    let clients = Vec::from_iter(clients.map(|(number, name)| format!("{name}={number}")));
+    lines.extend((!clients.is_empty()).then(|| format!("process numbers: {}", clients.join(", "))));
     lines.extend_from_slice(history.notes());
     if !history.passed_over.is_empty() {
         lines.push(format!(
@@ -59,7 +63,8 @@ fn example(history: &History) -> Option<String> {
     let argument = (!call.value.is_nil()).then(|| format!(" {}", brief(&call.value)));
     let [key, argument] = [key, argument].map(Option::unwrap_or_default);
     Some(format!(
-        "for example, {place}: process {process} calls {}{argument}{key}, which returns {}",
+        "for example, {place}: process {} calls {}{argument}{key}, which returns {}",
+        events.client(process),
         call.f,
         brief(&result)
     ))
@@ -67,5 +72,5 @@ fn example(history: &History) -> Option<String> {
 
 /// Prints a value, abridged.
 pub(crate) fn brief(value: &Value) -> String {
-    shortened(&value.to_string(), VALUE_COLUMNS_MAX).into_owned()
+    checkers::brief(&value.to_string())
 }

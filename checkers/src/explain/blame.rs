@@ -189,7 +189,7 @@ impl<'m, M: Model> Explainer<'_, 'm, M> {
         Some(format!(
             "{} shows a state older than the {what} by {}, which ended {} before it began",
             self.named(call),
-            describe_process(&missed),
+            describe_process(self.events, &missed),
             self.gap(missed.ended?, self.operation(call).invoked)
         ))
     }

@@ -89,7 +89,7 @@ impl<M: Model> Explainer<'_, '_, M> {
             "{} does not show the {} by {}, which ended {} before it began",
             self.named(last),
             model.describe(&members[update].op),
-            describe_process(&recorded),
+            describe_process(self.events, &recorded),
             self.gap(recorded.ended?, self.operation(last).invoked)
         );
         Some((Pattern::LostWrite, why))

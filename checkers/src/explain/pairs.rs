@@ -88,7 +88,7 @@ impl<M: Model> Explainer<'_, '_, M> {
         let description = self.core.model.describe(self.op(call));
         format!(
             "the {description} by {}",
-            describe_process(self.operation(call))
+            describe_process(self.events, self.operation(call))
         )
     }
 
@@ -178,7 +178,7 @@ impl<M: Model> Explainer<'_, '_, M> {
         let granted = self.named(last);
         let blame = |why| Blame::of([last], (Pattern::TwoHolders, why));
         if is_plain {
-            let holder = describe_process(self.operation(holder));
+            let holder = describe_process(self.events, self.operation(holder));
             return Some(blame(format!(
                 "{granted} was granted while {holder} held the lock"
             )));

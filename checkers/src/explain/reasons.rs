@@ -1,6 +1,6 @@
 //! Describes in sentences why a core is not linearizable.
 
-use histories::{Operation, Operations, Outcome, Point, Value};
+use histories::{Events, Operation, Operations, Outcome, Point, Value};
 use rustc_hash::FxHashSet;
 
 use super::blame::Blame;
@@ -102,6 +102,7 @@ fn contradictions<M: Model>(
             core,
             &listed[listed.len().saturating_sub(LISTED_MAX)..],
         ),
+        events: operations.events(),
         core,
         listed,
         recorded: recorded
@@ -144,16 +145,15 @@ pub(super) fn name_of_call<M: Model>(
 ) -> String {
     let Call { class, source, .. } = core.calls[call];
     let what = core.model.describe(&core.classes[class as usize]);
-    let who = describe_process(&operations.get(source as usize));
+    let who = describe_process(operations.events(), &operations.get(source as usize));
     format!("the {what} by {who}")
 }
 
 /// Formats an operation's process and node, such as `process 4 on n2`.
-pub(super) fn describe_process(operation: &Operation) -> String {
-    match &operation.node {
-        Some(node) => format!("process {} on {node}", operation.process),
-        None => format!("process {}", operation.process),
-    }
+#[doc(hidden)]
+pub fn describe_process(events: &Events, operation: &Operation) -> String {
+    let node = String::from_iter(operation.node.iter().map(|node| format!(" on {node}")));
+    format!("process {}{node}", events.client(operation.process))
 }
 
 /// An update that writes a known value to the core's key. It may have failed.
@@ -175,6 +175,7 @@ impl Writer {
 pub(super) type NamedAnomaly = (Pattern, String);
 
 pub(super) struct Explainer<'a, 'm, M: Model> {
+    pub events: &'a Events,
     pub core: &'a Problem<'m, M>,
     pub listed: &'a [usize],
     pub orderings: Orderings,
@@ -257,7 +258,7 @@ impl<M: Model> Explainer<'_, '_, M> {
             let gap = self.gap(reader.ended?, first.operation.invoked);
             let early = format!(
                 "{subject} ended {gap} before the first write of {shown}, by {}, began",
-                describe_process(&first.operation)
+                describe_process(self.events, &first.operation)
             );
             return Some((Pattern::OutOfNowhere, early));
         }
@@ -265,7 +266,8 @@ impl<M: Model> Explainer<'_, '_, M> {
             Some(writer) => format!(
                 "{subject} returned a value that only operation {} of process {} would have \
                  written, which failed and so must never take effect",
-                writer.operation.invoked.index, writer.operation.process
+                writer.operation.invoked.index,
+                self.events.client(writer.operation.process)
             ),
             None => format!("{subject} returned a value that was never written"),
         };
@@ -311,7 +313,7 @@ impl<M: Model> Explainer<'_, '_, M> {
                         "{subject} ended {} before the first {} of {shown}, by {}, began",
                         self.gap(taker.ended?, first.invoked),
                         first.f,
-                        describe_process(first)
+                        describe_process(self.events, first)
                     ),
                 };
                 Some((Pattern::OutOfNowhere, why))
@@ -372,7 +374,7 @@ impl<M: Model> Explainer<'_, '_, M> {
         Some(format!(
             "{late}: the write of {} by {} {before} ended {ago} before this operation began",
             brief(&overwriter.value.to_string()),
-            describe_process(&overwriter.operation)
+            describe_process(self.events, &overwriter.operation)
         ))
     }
 

@@ -64,7 +64,7 @@ impl<M: Model> Explainer<'_, '_, M> {
             let why = format!(
                 "the {} by {} changes the total by {change}, which no operation can do",
                 model.describe(&read),
-                describe_process(self.operation(call))
+                describe_process(self.events, self.operation(call))
             );
             return Some(Blame::of([call], (Pattern::OutOfNowhere, why)));
         }

@@ -256,7 +256,8 @@ impl<M: Model> Checks<'_, M> {
         };
         format!(
             "the {what} by process {} (operation {})",
-            operation.process, operation.invoked.index
+            self.operations.events().client(operation.process),
+            operation.invoked.index
         )
     }
 
@@ -281,6 +282,7 @@ impl<M: Model> Checks<'_, M> {
             StaleRead {
                 index: operation.invoked.index,
                 process: operation.process,
+                client: self.operations.events().client(operation.process),
                 node: operation.node.as_deref().map(str::to_owned),
                 writes: stale.writes,
                 behind_ns: has_times.then(|| behind_ns(stale)),

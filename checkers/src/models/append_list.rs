@@ -26,9 +26,6 @@ pub(super) static APPEND_LIST: Descriptor = Descriptor {
     easier: "elements that are appended only once",
 };
 
-/// How many elements of a list are shown.
-const SHOWN_MAX: usize = 20;
-
 /// The model `append-list`: each key holds a list, initially empty.
 ///
 /// If every element that was read was appended only once, reads reveal the order of the appends.
@@ -179,7 +176,7 @@ impl Model for AppendList {
     fn describe(&self, op: &AppendListOp) -> String {
         match op {
             AppendListOp::Append(element) => format!("append of {}", show(element)),
-            AppendListOp::Read(found) => format!("read of {}", show_last(found)),
+            AppendListOp::Read(found) => format!("read of {}", show_list(found)),
             AppendListOp::Shows { of, found } => show_of(of, found),
         }
     }
@@ -187,7 +184,7 @@ impl Model for AppendList {
     fn describe_state(&self, state: &Arc<[Value]>) -> String {
         match state.is_empty() {
             true => "the list is empty".to_owned(),
-            false => format!("the list is {}", show_last(state)),
+            false => format!("the list is {}", show_list(state)),
         }
     }
 
@@ -235,12 +232,8 @@ fn show_of(of: &[Value], found: &[Value]) -> String {
     }
 }
 
-/// Formats the list, or only its end if it is long.
-fn show_last(elements: &[Value]) -> String {
-    let hidden = elements.len().saturating_sub(SHOWN_MAX);
-    let shown = elements[hidden..].iter().map(Value::to_string);
-    let dots = (hidden > 0).then(|| "…".to_owned());
-    let words: Vec<String> = dots.into_iter().chain(shown).collect();
+fn show_list(elements: &[Value]) -> String {
+    let words = Vec::from_iter(elements.iter().map(Value::to_string));
     format!("[{}]", brief(&words.join(" ")))
 }
 

@@ -78,6 +78,9 @@ pub struct StaleRead {
     pub index: u64,
     /// The process.
     pub process: u64,
+    /// What the history calls that process.
+    #[serde(skip)]
+    pub client: String,
     /// The node that answered.
     pub node: Option<String>,
     /// The number of writes that began after the observed write completed and completed before the
@@ -144,7 +147,7 @@ impl StaleRead {
             .behind_ns
             .map_or_else(String::new, |ns| format!(" and {:.1} ms", ns as f64 / 1e6));
         let node: String = self.node.iter().map(|node| format!(" on {node}")).collect();
-        let (index, process) = (self.index, self.process);
+        let (index, process) = (self.index, &self.client);
         format!("{writes}{time} behind (operation {index} of process {process}{node})")
     }
 }

@@ -224,7 +224,7 @@ impl Timeline {
             ),
             (
                 if is_unnamed { 0 } else { overlaps },
-                "an operation that overlaps another of its client is shown under another process",
+                "an operation that overlaps another of its client counts as another process",
             ),
         ];
         let counted = counted.into_iter().filter(|(count, _)| *count > 0);
@@ -286,6 +286,14 @@ impl Timeline {
                 }
             }
         }
+        let names = self.clients.iter().flat_map(|client| {
+            let id = self.events.value_of(client.id);
+            let name = id.as_text().map_or_else(|| id.to_string(), str::to_owned);
+            let all = client.spares.iter().copied().chain([client.process]);
+            let named = all.map(move |process| (process, name.clone()));
+            named.filter(move |(process, name)| !id.is_nil() && *name != process.to_string())
+        });
+        self.events.client_names = names.collect();
         (processes, overlaps)
     }
 
