@@ -29,7 +29,7 @@ mod spans;
 pub(crate) mod story;
 #[cfg(test)]
 mod tests;
-mod values;
+pub(crate) mod values;
 pub(crate) mod violations;
 pub(crate) mod words;
 

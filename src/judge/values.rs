@@ -3,7 +3,7 @@
 use histories::{Operation, Outcome, Value};
 
 /// Returns whether an operation cannot change any state.
-pub(super) fn is_read(operation: &Operation) -> bool {
+pub(crate) fn is_read(operation: &Operation) -> bool {
     let reads = |step: &Value| step.as_list().and_then(|step| step.first()?.as_text()) == Some("r");
     match &*operation.f {
         "txn" => operation
@@ -15,7 +15,7 @@ pub(super) fn is_read(operation: &Operation) -> bool {
 }
 
 /// A conditional write that found another value is recorded as `ok`, and must not write either.
-pub(super) fn is_refused(update: &Operation) -> bool {
+pub(crate) fn is_refused(update: &Operation) -> bool {
     let conditional = [
         "cas",
         "cas-many",

@@ -112,10 +112,13 @@ impl Violations {
         // A run stops at its first violation, so the newest keys are the likeliest.
         keys.sort_unstable_by_key(|numbers| std::cmp::Reverse(numbers[0]));
         let limits = limits(KEY_TIME_MS);
+        let mut own = History::default();
+        own.events.client_names = history.events.client_names.clone();
         for numbers in keys {
             let judge = || {
-                let own = Vec::from_iter(numbers.iter().map(|number| operations.get(*number)));
-                let own = History::from_operations(&own);
+                own.replace_operations(&Vec::from_iter(
+                    numbers.iter().map(|it| operations.get(*it)),
+                ));
                 let judged =
                     linearizability(&own.operations(), model, &limits, &Cancel::new()).ok()?;
                 let found = judged.counterexample.as_ref();

@@ -15,11 +15,9 @@ use crate::judge::checks::{digests, linearizability, positions};
 use crate::judge::failed_writes;
 use crate::judge::values::{is_refused, seen, written};
 use crate::symptom::{Symptom, SymptomKind};
-use crate::terminal::shortened;
 
 /// The most operations in a story. The proof lists all.
 const TOLD_MAX: usize = 4;
-const ELEMENT_COLUMNS_MAX: usize = 40;
 
 /// Returns the finding of the counterexample, or one for each kind of anomaly.
 pub(super) fn of_check(scene: &Scene<'_>, check: &Check) -> Vec<Finding> {
@@ -278,7 +276,7 @@ fn applied_twice(
             SymptomKind::AppliedTwice,
             &[source.clone(), culprit.clone()],
         );
-        let twice = shortened(&twice.to_string(), ELEMENT_COLUMNS_MAX).into_owned();
+        let twice = checkers::brief(&twice.to_string());
         finding
             .remarks
             .push(format!("The answer has {twice} twice."));

@@ -117,7 +117,7 @@ pub(super) fn faults<'a>(scene: &'a Scene<'_>, finding: &Finding) -> Vec<&'a Fau
 fn call(operation: &Operation) -> String {
     match &*operation.f {
         "txn" => format!("transaction {}", operation.invoked.index),
-        _ => shortened(&describe_operation(operation), QUOTED_COLUMNS_MAX).into_owned(),
+        _ => describe_operation(operation),
     }
 }
 
@@ -140,12 +140,12 @@ pub(super) fn of_operation(scene: &Scene<'_>, operation: &Operation) -> Line {
         events.extend(sightings);
     }
     let mut call = call(operation);
-    call.extend(operation.key.iter().map(|key| {
-        format!(
-            " on key {}",
-            shortened(&key.to_string(), QUOTED_COLUMNS_MAX)
-        )
-    }));
+    call.extend(
+        operation
+            .key
+            .iter()
+            .map(|key| format!(" on key {}", checkers::brief(&key.to_string()))),
+    );
     let error = String::from_iter(
         operation
             .error

@@ -10,8 +10,6 @@ use histories::{Operation, Outcome, Point, Value};
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
 
-use crate::terminal::shortened;
-
 /// How much of a line a message quotes.
 const QUOTED_COLUMNS_MAX: usize = 200;
 
@@ -199,5 +197,5 @@ pub(super) fn parse<'a, T: Deserialize<'a>>(line: &'a [u8]) -> Result<T> {
 
 /// Abbreviates a line, a state or an operation for a message.
 pub(super) fn brief(text: &str) -> String {
-    shortened(text.trim_end(), QUOTED_COLUMNS_MAX).into_owned()
+    checkers::abridged(text.trim_end(), QUOTED_COLUMNS_MAX)
 }
