@@ -2,6 +2,9 @@
 
 use std::borrow::Cow;
 
+use textwrap::core::Word;
+use textwrap::{WordSeparator, WordSplitter};
+
 /// The assumed terminal width.
 pub(crate) const COLUMNS: usize = 100;
 
@@ -162,13 +165,30 @@ pub(crate) fn shortened(text: &str, columns: usize) -> Cow<'_, str> {
 pub(crate) fn hanging(before: &str, text: &str) -> String {
     let (before, text) = (&one_line(before), &one_line(text));
     let below = " ".repeat(width(before));
-    let options = textwrap::Options::new(COLUMNS)
+    let options = wrapping(COLUMNS)
         .initial_indent(before)
-        .subsequent_indent(&below)
-        .word_splitter(textwrap::WordSplitter::NoHyphenation);
+        .subsequent_indent(&below);
     let mut lines = textwrap::wrap(text, options).join("\n");
     lines.push('\n');
     lines
+}
+
+/// Breaks lines only at single spaces. A break would hide how many spaces a value has in a row.
+pub(crate) fn wrapping<'a>(columns: usize) -> textwrap::Options<'a> {
+    let words = WordSeparator::Custom(|line| {
+        let is_single =
+            |at: &usize| !line[..*at].ends_with(' ') && !line[at + 1..].starts_with(' ');
+        let spaces = line.match_indices(' ').map(|it| it.0).filter(is_single);
+        let ends = Vec::from_iter(
+            [0].into_iter()
+                .chain(spaces.map(|at| at + 1))
+                .chain([line.len()]),
+        );
+        Box::new((1..ends.len()).map(move |at| Word::from(&line[ends[at - 1]..ends[at]])))
+    });
+    textwrap::Options::new(columns)
+        .word_separator(words)
+        .word_splitter(WordSplitter::NoHyphenation)
 }
 
 #[cfg(test)]
@@ -270,5 +290,9 @@ mod tests {
         assert!(lines.lines().skip(1).all(|line| line.starts_with("    ")));
         assert!(lines.lines().all(|line| width(line) <= COLUMNS), "{lines}");
         assert_eq!(hanging("  - ", "short"), "  - short\n");
+        for before in 85..100 {
+            let lines = hanging("", &format!("{} John  Smith", "x".repeat(before)));
+            assert!(lines.contains("John  Smith"), "{lines}");
+        }
     }
 }
