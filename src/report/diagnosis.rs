@@ -66,7 +66,7 @@ pub(crate) fn markup(diagnosis: &Diagnosis) -> Markup {
         @if !diagnosis.story.is_empty() {
             ol.story { @for line in &diagnosis.story { li { span.muted { (line.time()) } " " span { (line.text) } " " } } }
         }
-        (diagnosis.notes().join(" "))
+        @for note in diagnosis.notes() { p { (note) " " } }
         @for quote in diagnosis.quotes() { " " code.quote { (one_line(&quote)) } }
     }
 }
