@@ -3,6 +3,7 @@
 
 pub(crate) mod campaign;
 pub(crate) mod catalog;
+mod clock;
 pub(crate) mod colour;
 pub(crate) mod context;
 pub(crate) mod diagnosis;
@@ -46,7 +47,8 @@ pub(crate) fn write_page(outcome: &Outcome) -> basics::Result<()> {
             history,
             report: &judged.report,
             violations: &outcome.violations,
-            command: &outcome.replay_command(),
+            command: html::REPLAY_HERE,
+            recipe: &html::Recipe::of_plan(&outcome.plan),
             checked_in_ms: Some(judged.elapsed_ms),
             plan: Some(&outcome.plan),
             folder: Some(outcome.folder.path()),

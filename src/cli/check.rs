@@ -2,6 +2,7 @@
 
 mod raft_trace;
 
+use std::collections::BTreeSet;
 use std::mem::ManuallyDrop;
 use std::path::{Path, PathBuf};
 
@@ -107,7 +108,7 @@ pub(crate) fn check(args: &CheckArgs) -> Result<Exit> {
     // The process exits next. Freeing millions of values would take a tenth of its time.
     let checked = ManuallyDrop::new(checked?);
     let verdict = show(args, &checked);
-    let unwritten = report.and_then(|it| it.write(page(args, it.name(), &checked)).err());
+    let unwritten = report.and_then(|it| it.write(page(args, &source, it.name(), &checked)).err());
     let floor = unwritten.map_or(Exit::Valid, complain);
     let exit = match &certificate {
         Some(file) => certify(
@@ -136,18 +137,15 @@ fn show(args: &CheckArgs, checked: &Checked) -> Exit {
 }
 
 /// Renders the report that is to be written to `file`.
-fn page(args: &CheckArgs, file: &Path, checked: &Checked) -> String {
+fn page(args: &CheckArgs, source: &Source<'_>, file: &Path, checked: &Checked) -> String {
     let Checked {
         history,
         criteria,
         judged,
     } = checked;
-    let typed: Vec<String> = std::env::args_os()
-        .skip(1)
-        .map(|word| word.to_string_lossy().into_owned())
-        .collect();
     let plan = Plan::read(&args.file.join("plan.toml")).ok();
     let time_ms = violations::time_after_check(judged.elapsed_ms, args.options.all);
+    let is_in_folder = plan.is_some() && file.parent() == Some(&*args.file);
     let page = html::Page {
         title: &args
             .file
@@ -157,19 +155,58 @@ fn page(args: &CheckArgs, file: &Path, checked: &Checked) -> String {
         history,
         report: &judged.report,
         violations: &Violations::find(history, &judged.report, criteria.model.as_ref(), time_ms),
-        command: &format!(
-            "whitewater {}",
-            shlex::try_join(typed.iter().map(String::as_str)).unwrap_or_default()
-        ),
+        command: &match is_in_folder {
+            true => html::REPLAY_HERE.to_owned(),
+            false => command(typed()),
+        },
+        recipe: &plan
+            .as_ref()
+            .map_or_else(|| recipe(args, &source.inputs()), html::Recipe::of_plan),
         checked_in_ms: Some(judged.elapsed_ms),
         plan: plan.as_ref(),
         folder: plan.as_ref().map(|_| &*args.file),
-        is_in_folder: file.parent() == Some(&*args.file),
+        is_in_folder,
         failure: None,
         unavailable: &[],
         messages: None,
     };
     page.render()
+}
+
+fn typed() -> impl Iterator<Item = String> {
+    std::env::args_os()
+        .skip(1)
+        .map(|word| word.to_string_lossy().into_owned())
+}
+
+fn command(words: impl Iterator<Item = String>) -> String {
+    let words = words.map(|word| format!(" {}", basics::shell_word(&word)));
+    format!("whitewater{}", String::from_iter(words))
+}
+
+/// Returns this check for someone who has its files in the working directory.
+fn recipe(args: &CheckArgs, files: &[PathBuf]) -> html::Recipe {
+    let folder = args.file.parent().unwrap_or(Path::new(""));
+    let local = |path: &Path| match path.strip_prefix(folder) {
+        _ if path == "-" => PathBuf::from("input"),
+        inside => inside.unwrap_or(path).to_owned(),
+    };
+    let mut is_report = false;
+    let words = typed().filter(|word| {
+        !std::mem::replace(&mut is_report, word == "--report") && !word.starts_with("--report")
+    });
+    let named = Vec::from_iter([&args.file].into_iter().chain(&args.options.more_files));
+    let mut recipe = html::Recipe::default();
+    recipe.command = command(
+        words.map(|word| match named.iter().find(|it| **it == &word) {
+            Some(path) => local(path).display().to_string(),
+            None => word,
+        }),
+    );
+    for file in BTreeSet::from_iter(files.iter().filter(|it| it.exists() || *it == "-")) {
+        recipe.read(file, &local(file));
+    }
+    recipe
 }
 
 /// Writes the certificate for a valid verdict. Returns a failing exit code if none is written.

@@ -7,6 +7,7 @@ mod deterministic;
 mod explorer;
 mod facts;
 mod frame;
+mod issue;
 mod lanes;
 mod order;
 pub(crate) mod raft;
@@ -36,16 +37,19 @@ use crate::notes::versions::versions;
 use crate::notice::UnavailableFault;
 use crate::plan::format::Plan;
 use crate::plan::secrets::spotting::starred;
-use crate::report::markdown::fenced;
 use crate::report::transactions::Violation;
 use crate::report::{proof, text};
 use crate::store;
 pub(crate) use explorer::POLICY;
 use facts::{Facts, plain};
+pub(crate) use issue::Recipe;
 use scale::duration;
 
-/// Trackers limit the length of an issue.
-const PLAN_BYTES_MAX: usize = 40_000;
+/// The command of a page in its run's folder. It works wherever that is moved.
+pub(crate) const REPLAY_HERE: &str = "whitewater replay .";
+
+/// A longer value is cut even in a counterexample.
+const VALUE_CHARACTERS_MAX: usize = 10_000;
 
 const STYLE: &str = include_str!("html/style.css");
 
@@ -100,6 +104,8 @@ pub(crate) struct Page<'a> {
     pub violations: &'a Violations,
     /// The command that repeats the run or the check.
     pub command: &'a str,
+    /// The same for someone who has none of its files.
+    pub recipe: &'a Recipe,
     pub checked_in_ms: Option<u64>,
     pub plan: Option<&'a Plan>,
     /// The run folder, for logs and the packet capture.
@@ -117,8 +123,8 @@ impl Page<'_> {
         let facts = Facts::new(self.history);
         let body = html! {
             (definitions())
-            header { (self.heading()) (self.summary(&facts)) }
-            main { @for section in self.sections(&facts).into_iter().flatten() { (section) } }
+            header.exact { (self.heading(&facts)) (self.summary(&facts)) }
+            main.exact { @for section in self.sections(&facts).into_iter().flatten() { (section) } }
             footer { "Whitewater " (env!("CARGO_PKG_VERSION")) ", " (self.title) }
             (explorer::script(self, &facts))
         };
@@ -141,25 +147,28 @@ impl Page<'_> {
         let folder =
             (self.folder).filter(|_| is_deterministic && self.report.verdict == Verdict::Invalid);
         let span_ns = || Scene::new(self.history, self.report).span_ns();
-        let rulings = Rulings::of_run(
-            &Vec::from_iter(self.history.events.nemesis()),
-            &self.history.faults(),
-        );
         vec![
-            rulings.blamed.first().map(raft::section),
+            self.rulings(facts).blamed.first().map(raft::section),
             folder.and_then(deterministic::stack),
             transactions
                 .as_ref()
                 .map(|it| cycle::transactions(facts, it)),
             folder.and_then(|it| deterministic::rewind(facts, it)),
-            Some(explorer::markup(self)),
-            (self.report.counterexample.as_ref()).map(|it| counterexample(facts, it)),
+            Some(explorer::markup(self, facts.clock)),
+            (self.report.counterexample.as_ref()).map(|it| counterexample(self.history, facts, it)),
             order.map(|it| order::section(facts, it)),
             self.messages.map(messages),
             folder.and_then(|it| deterministic::messages(facts, it, span_ns())),
             Some(tables::checks(facts, self.report, shown)),
             is_run.then(|| self.cluster(facts)),
         ]
+    }
+
+    fn rulings(&self, facts: &Facts) -> Rulings {
+        Rulings::of_run(
+            &Vec::from_iter(self.history.events.nemesis()),
+            &facts.faults,
+        )
     }
 
     /// A run that stopped early is never valid.
@@ -177,7 +186,7 @@ impl Page<'_> {
     }
 
     /// The verdict, its diagnosis, and how to repeat it.
-    fn heading(&self) -> Markup {
+    fn heading(&self, facts: &Facts) -> Markup {
         let (verdict, heading) = (
             self.verdict(),
             diagnosis::heading(self.history, self.report),
@@ -202,47 +211,70 @@ impl Page<'_> {
             @for parts in self.report.checks.iter().filter(|check| check.name == parts::NAME) {
                 p.muted { (parts.details.join("; ")) }
             }
+            @if self.is_in_folder { p.muted { "To repeat the run, in the folder of this page:" } }
             pre.command title="repeats it; click to select" { (self.command) }
             @if let (Some(options), Verdict::Invalid, true) = (self.plan.and_then(Plan::debugger_options), verdict, self.is_in_folder) {
                 p.muted { "Add " code { (options) } " to stop at the failure in a debugger." }
             }
-            @if verdict == Verdict::Invalid {
-                div.controls {
-                    button #copy { "Copy as issue" } output #copied {}
-                    details #issue {
-                        summary { "Markdown" }
-                        textarea readonly rows="14" aria-label="the issue" { (markdown(self, heading.as_ref())) }
-                    }
-                }
-            }
+            @if verdict == Verdict::Invalid { (issue::markup(&self.evidence(facts, heading.as_ref()), self.recipe)) }
         }
     }
 
-    /// Renders the run's settings and totals.
+    /// Returns what an issue says of the violation, in blocks of text.
+    fn evidence(&self, facts: &Facts, heading: Option<&Diagnosis>) -> Vec<String> {
+        let opening = heading.map_or_else(|| text::headline(self.report, None), diagnosis::text);
+        let mut blocks = vec![opening, proof::render(self.report, self.history)];
+        blocks.extend(self.rulings(facts).blamed.first().map(raft::evidence));
+        let violated = self
+            .report
+            .checks
+            .iter()
+            .filter(|it| it.verdict == Verdict::Invalid);
+        blocks.extend(violated.map(issue::of_check));
+        let settings = self.settings(facts).into_iter();
+        blocks.push(
+            settings
+                .map(|(name, value)| format!("{name}: {value}\n"))
+                .collect(),
+        );
+        blocks
+    }
+
     fn summary(&self, facts: &Facts) -> Markup {
-        let (before, finals) = facts.operations.split_at(facts.before_final_reads);
-        let kinds = BTreeSet::from_iter(facts.bands.iter().map(|it| &it.kind));
         html! {
-            dl.facts {
-                @if let Some(plan) = self.plan {
-                    (fact("system", &plan.system.name))
-                    @if let Some(version) = self.version(plan) { (fact("version", &version)) }
-                    (fact("nodes", &nodes(plan)))
-                    (fact("workload", &plan.workload.name))
-                    (fact("model", if plan.check.model.is_empty() { "–" } else { &plan.check.model }))
-                    (fact("clients", &plan.workload.clients.to_string()))
-                    (fact("seed", &plan.seed.to_string()))
-                    @if !plan.system.bugs.is_empty() { (fact("bugs switched on", &plan.system.bugs.join(", "))) }
-                    @for (name, value) in &plan.system.options { (fact("system option", &starred(&format!("{name}={value}")))) }
-                    (fact("faults injected", &or_none(&Vec::from_iter(kinds))))
-                    (fact("recorded / planned time", &times(plan, facts)))
-                }
-                (fact("operations", &outcomes(before)))
-                @if !finals.is_empty() { (fact("final reads", &finals.len().to_string())) }
-                (fact("keys checked", &checked(self)))
-            }
+            dl.facts { @for (name, value) in self.settings(facts) { (fact(name, &value)) } }
             @if facts.operations.is_empty() { p { "No operations were recorded." } }
         }
+    }
+
+    /// Returns the run's settings and totals.
+    fn settings(&self, facts: &Facts) -> Vec<(&'static str, String)> {
+        let (before, finals) = facts.operations.split_at(facts.before_final_reads);
+        let kinds = BTreeSet::from_iter(facts.bands.iter().map(|it| &it.kind));
+        let mut all = Vec::new();
+        if let Some(plan) = self.plan {
+            let model = Some(&*plan.check.model).filter(|it| !it.is_empty());
+            all.push(("system", plan.system.name.clone()));
+            all.extend(self.version(plan).map(|it| ("version", it)));
+            all.extend([
+                ("nodes", nodes(plan)),
+                ("workload", plan.workload.name.clone()),
+                ("model", model.unwrap_or("–").to_owned()),
+                ("clients", plan.workload.clients.to_string()),
+                ("seed", plan.seed.to_string()),
+                ("faults injected", or_none(&Vec::from_iter(kinds))),
+                ("recorded / planned time", times(plan, facts)),
+            ]);
+            let bugs = Some(plan.system.bugs.join(", ")).filter(|it| !it.is_empty());
+            all.extend(bugs.map(|it| ("bugs switched on", it)));
+            for (name, value) in &plan.system.options {
+                all.push(("system option", starred(&format!("{name}={value}"))));
+            }
+        }
+        all.push(("operations", outcomes(before)));
+        all.extend((!finals.is_empty()).then(|| ("final reads", finals.len().to_string())));
+        all.push(("keys checked", checked(self)));
+        all
     }
 
     /// Returns the campaign's label, or else the versions that were asked for or reported.
@@ -278,6 +310,10 @@ impl Page<'_> {
     }
 }
 
+fn cut_if_huge(value: &str) -> String {
+    checkers::abridged(value, VALUE_CHARACTERS_MAX)
+}
+
 fn messages(diagram: &Diagram) -> Markup {
     html! {
         h2 { (diagram.title()) }
@@ -301,11 +337,7 @@ fn or_none(names: &[impl ToString]) -> String {
     if names.is_empty() {
         return "none".to_owned();
     }
-    names
-        .iter()
-        .map(ToString::to_string)
-        .collect::<Vec<_>>()
-        .join(", ")
+    Vec::from_iter(names.iter().map(ToString::to_string)).join(", ")
 }
 
 fn checked(run: &Page<'_>) -> String {
@@ -320,7 +352,7 @@ fn times(plan: &Plan, facts: &Facts) -> String {
 }
 
 /// Renders the counterexample and its explanation.
-fn counterexample(facts: &Facts, found: &Counterexample) -> Markup {
+fn counterexample(history: &History, facts: &Facts, found: &Counterexample) -> Markup {
     let (who, does) = match (found.core.len(), found.is_abridged) {
         (1, true) => ("This operation".to_owned(), "contradicts a sum of others"),
         (1, false) => ("This operation".to_owned(), "cannot have happened"),
@@ -334,7 +366,7 @@ fn counterexample(facts: &Facts, found: &Counterexample) -> Markup {
         section #counterexample .wide {
             h2 { "Counterexample" }
             p {
-                (who) @if let Some(key) = &found.key { " on key " code { (plain(key)) } } " " (does) ". "
+                (who) @if let Some(key) = &found.key { " on key " code { (cut_if_huge(&plain(key))) } } " " (does) ". "
                 @if found.confirmed { "An independent exhaustive search confirmed that. " }
                 @else { "The proof is too large for an independent exhaustive search. " }
                 @if found.minimal { "Nothing in it can be left out or weakened further." }
@@ -348,7 +380,7 @@ fn counterexample(facts: &Facts, found: &Counterexample) -> Markup {
             h3 { "Weaker guarantees" }
             ul.explanation { @for line in still_holds(found) { li { (line) } } }
             h3 { "The operations" }
-            (tables::core(found))
+            (tables::core(history, found, facts.clock))
         }
     }
 }
@@ -376,31 +408,6 @@ fn definitions() -> Markup {
             }
         }
     }
-}
-
-/// Returns the diagnosis, the operations, the replay command and the plan.
-fn markdown(page: &Page<'_>, heading: Option<&Diagnosis>) -> String {
-    let mut parts =
-        Vec::from_iter(heading.map(|heading| fenced("text", &diagnosis::text(heading))));
-    parts.push(fenced(
-        "text",
-        &(text::headline(page.report, None) + &proof::render(page.report, page.history)),
-    ));
-    parts.push(format!(
-        "To repeat it, with Whitewater {}:",
-        env!("CARGO_PKG_VERSION")
-    ));
-    parts.push(fenced("sh", page.command));
-    parts.extend(page.plan.map(|plan| match plan.to_toml() {
-        plan if plan.len() > PLAN_BYTES_MAX => {
-            "The plan is too long to paste: attach `plan.toml` from the run directory.".to_owned()
-        }
-        plan => format!(
-            "<details><summary>plan.toml, for whitewater run --plan</summary>\n\n{}\n\n</details>",
-            fenced("toml", &plan)
-        ),
-    }));
-    parts.join("\n\n") + "\n"
 }
 
 #[cfg(test)]

@@ -3,12 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::BufRead;
 
+use checkers::abridged;
 use checkers::results::Report;
 use maud::{Markup, PreEscaped, html};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
-use crate::terminal::{harmless, shortened};
+use crate::terminal::harmless;
 
 /// The maximum number of rows. Each message takes two.
 const ROWS_MAX: usize = 600;
@@ -178,7 +179,7 @@ fn arrow(row: &Row, (x1, y1): (usize, usize), (x2, y2): (usize, usize)) -> Marku
         .why
         .as_ref()
         .map_or_else(String::new, |why| format!(" ({why})"));
-    let short = |text: &str, columns| harmless(&shortened(text, columns)).into_owned();
+    let short = |text: &str, columns| harmless(&abridged(text, columns)).into_owned();
     html! {
         g.client[is_of_client].dropped[row.why.is_some()] {
             title { (short(&format!("{} → {}: {}", row.sender(), row.dest, row.body), 400)) }

@@ -4,34 +4,32 @@
 use std::ops::Range;
 
 use checkers::results::{Counterexample, Report};
-use histories::{History, Operation, Outcome, Point};
-use textwrap::WordSplitter::NoHyphenation;
+use checkers::{abridged, brief};
+use histories::{FaultSpan, History, Operation, Outcome};
 
+use super::clock::Clock;
 use super::context::{describe_fault, faults_between};
 use super::screen::{Extent, Passage, Rank};
 use super::transactions::Violation;
-use crate::judge::words::{describe_in, describe_operation};
+use crate::judge::words::{describe_in, describe_operation, describe_with};
 use crate::notes::groups::{Group, in_raft_group};
-use crate::notes::roles::{Leader, Roles};
+use crate::notes::roles::Roles;
 use crate::notes::versions::{told_at, versions};
-use crate::terminal::{COLUMNS, hanging, one_line, shortened, width};
+use crate::terminal::{COLUMNS, hanging, one_line, width, wrapping};
 use crate::units::amount;
 
 /// The maximum width of an operation's timeline.
 const LANE_COLUMNS_MAX: usize = 22;
 /// The minimum width of the timeline, used if the other columns leave little room.
 const LANE_COLUMNS_MIN: usize = 8;
-/// Columns for a node.
-const NAME_COLUMNS_MAX: usize = 16;
+/// Columns for a client or a node.
+const NAME_COLUMNS_MAX: usize = 20;
 /// Columns between two cells.
 const SPACE: usize = 2;
-/// Columns for a key.
-const KEY_COLUMNS_MAX: usize = 50;
 /// The maximum number of counterexample rows. Those nearest to the culprit are shown.
 const ROWS_MAX: usize = 40;
-/// Columns for an operation in words: on one line, and on all of its lines.
+/// Columns for each line of an operation in words.
 const OPERATION_COLUMNS_MAX: usize = 32;
-const WORDS_COLUMNS_MAX: usize = 200;
 
 /// Columns for a statement with its result, over several lines.
 const STATEMENT_COLUMNS_MAX: usize = 270;
@@ -79,22 +77,13 @@ fn explain(counterexample: &Counterexample, history: &History) -> Vec<Passage> {
         count => format!("these {count} operations contradict each other"),
     };
     let title = match &counterexample.key {
-        Some(key) => {
-            let key = key.to_string();
-            format!("\nOn key {} {what}:\n\n", shortened(&key, KEY_COLUMNS_MAX))
-        }
+        Some(key) => format!("\nOn key {} {what}:\n\n", brief(&key.to_string())),
         None => format!("\nIn short, {what}:\n\n"),
     };
-    let times = operations
-        .iter()
-        .any(|operation| operation.invoked.time_ns != operation.invoked.index);
-    let (from, to) = if times {
-        ("from ms", "to ms")
-    } else {
-        ("from event", "to event")
-    };
+    let clock = Clock::of(history);
+    let [from, to] = ["from", "to"].map(|end| format!("{end} {}", clock.unit()));
     let shown = shown_rows(operations.len(), counterexample.culprit);
-    let mut rows = vec![["", from, to, "process", "node", "operation"].map(str::to_owned)];
+    let mut rows = vec![["", &from, &to, "process", "node", "operation"].map(str::to_owned)];
     rows.extend(shown.clone().map(|place| {
         let mark = if is_suspect(counterexample, place) {
             ">"
@@ -102,7 +91,7 @@ fn explain(counterexample: &Counterexample, history: &History) -> Vec<Passage> {
             ""
         };
         let words = describe_in(counterexample, operations[place], describe_operation);
-        row(operations[place], &words, times, mark)
+        row(history, operations[place], &words, clock, mark)
     }));
     let wide = checkers::results::lanes(counterexample, LANE_COLUMNS_MAX);
     let wanted = wide.iter().map(|lane| width(lane)).max().unwrap_or(0);
@@ -135,6 +124,14 @@ fn explain(counterexample: &Counterexample, history: &History) -> Vec<Passage> {
             "  … and {left_out} more, all of them with --json\n"
         )));
     }
+    let cut = operations[shown].iter().filter_map(|operation| {
+        let (index, note) = (
+            operation.invoked.index,
+            where_whole(history, operation, brief)?,
+        );
+        Some(hanging("  ", &format!("operation {index} is {note}")))
+    });
+    passages.push(Rank::Proof.entries(cut));
     if !counterexample.explanation.is_empty() {
         passages.push(Rank::Essential.text("\nWhy:\n"));
         passages
@@ -162,8 +159,8 @@ fn explain_transactions(violation: &Violation<'_>, history: &History) -> Vec<Pas
     let transactions = violation.transactions.iter().flat_map(|transaction| {
         let statements = transaction.statements.iter();
         let statements = statements
-            .map(|statement| hanging("      ", &shortened(statement, STATEMENT_COLUMNS_MAX)));
-        std::iter::once(format!("\n{}", hanging("  ", &transaction.title()))).chain(statements)
+            .map(|statement| hanging("      ", &abridged(statement, STATEMENT_COLUMNS_MAX)));
+        std::iter::once(format!("\n{}", hanging("  ", &transaction.title))).chain(statements)
     });
     let operations = violation.transactions.iter().map(|it| &it.operation);
     let mut operations: Vec<&Operation> = operations.collect();
@@ -193,6 +190,25 @@ pub(super) fn charge(other_suspects: &[usize]) -> &'static str {
     }
 }
 
+/// Says where the history has an operation, if `cut` shortens its key or one of its values.
+pub(super) fn where_whole(
+    history: &History,
+    operation: &Operation,
+    cut: impl Fn(&str) -> String,
+) -> Option<String> {
+    let key = operation.key.as_ref().map(ToString::to_string);
+    let is_cut = key.is_some_and(|key| cut(&key) != key)
+        || describe_with(operation, cut) != describe_with(operation, str::to_owned);
+    let index = operation.invoked.index;
+    is_cut.then(|| match (history.origin(), operation.line) {
+        (Some(origin), Some(line)) => {
+            format!("cut here, and whole at {}:{line}", origin.file(index))
+        }
+        (None, Some(line)) => format!("cut here, and whole from line {line} of the history on"),
+        (_, None) => format!("cut here, and whole from index {index} of the history on"),
+    })
+}
+
 /// Returns the range of operations to show: all of them, or those nearest to the culprit.
 fn shown_rows(count: usize, culprit: usize) -> Range<usize> {
     let from = culprit.saturating_sub(ROWS_MAX / 2);
@@ -209,22 +225,29 @@ pub(crate) fn still_holds(counterexample: &Counterexample) -> Vec<String> {
 }
 
 /// Returns an operation's table cells, except for its timeline.
-fn row(operation: &Operation, words: &str, times: bool, mark: &str) -> [String; 6] {
-    let at = |point: Point| match times {
-        true => format!("{:.3}", point.time_ns as f64 / 1e6),
-        false => point.index.to_string(),
+fn row(
+    history: &History,
+    operation: &Operation,
+    words: &str,
+    clock: Clock,
+    mark: &str,
+) -> [String; 6] {
+    let name = |text: &str| match one_line(text) {
+        text if width(&text) <= NAME_COLUMNS_MAX => text,
+        // Some scripts take two columns for a character.
+        text => abridged(
+            &text,
+            NAME_COLUMNS_MAX * text.chars().count() / width(&text),
+        ),
     };
-    let short = |text: &str, columns| shortened(&one_line(text), columns).into_owned();
+    let ended = operation.ended.filter(|_| operation.outcome == Outcome::Ok);
     [
         mark.to_owned(),
-        at(operation.invoked),
-        match (operation.outcome, operation.ended) {
-            (Outcome::Ok, Some(ended)) => at(ended),
-            _ => "?".to_owned(),
-        },
-        operation.process.to_string(),
-        short(operation.node.as_deref().unwrap_or(""), NAME_COLUMNS_MAX),
-        short(words, WORDS_COLUMNS_MAX),
+        clock.at(operation.invoked.time_ns),
+        ended.map_or_else(|| "?".to_owned(), |it| clock.at(it.time_ns)),
+        name(&history.events.client(operation.process)),
+        name(operation.node.as_deref().unwrap_or("")),
+        one_line(words),
     ]
 }
 
@@ -237,9 +260,8 @@ fn fit(rows: &mut [[String; 6]], wanted: usize) -> usize {
     let room = COLUMNS.saturating_sub(SPACE + others + SPACE + remark);
     let operation = widths[5].min(OPERATION_COLUMNS_MAX);
     let operation = operation.min(room.saturating_sub(wanted).max(room * 3 / 5));
-    let options = textwrap::Options::new(operation).word_splitter(NoHyphenation);
     for row in rows {
-        row[5] = textwrap::fill(&row[5], &options);
+        row[5] = textwrap::fill(&row[5], wrapping(operation));
     }
     let lane = room.saturating_sub(operation);
     lane.clamp(LANE_COLUMNS_MIN, LANE_COLUMNS_MAX)
@@ -296,39 +318,31 @@ fn around(operations: &[&Operation], culprit: usize, history: &History) -> Strin
     if active.is_empty() && leader.is_none() && versions.is_none() {
         return String::new();
     }
-    let mut text = String::from("\nMeanwhile:\n");
-    for fault in &active {
-        text.push_str(&bullet(&format!("fault {}", describe_fault(fault))));
-    }
-    if let (true, Some(last)) = (
-        active.is_empty(),
-        faults
+    let mut lines = Vec::from_iter(
+        active
             .iter()
-            .rev()
-            .find(|fault| fault.inject.is_some_and(|inject| inject.index < from)),
-    ) {
-        let last = describe_fault(last);
-        text.push_str(&bullet(&format!(
-            "no fault in force; the last before: {last}"
-        )));
-    }
-    if let Some(Leader {
-        node: Some(node),
-        term,
-        ..
-    }) = leader
+            .map(|it| format!("fault {}", describe_fault(it))),
+    );
+    let is_earlier = |fault: &&FaultSpan| fault.inject.is_some_and(|it| it.index < from);
+    if let Some(last) = faults
+        .iter()
+        .rfind(is_earlier)
+        .filter(|_| active.is_empty())
     {
+        let last = describe_fault(last);
+        lines.push(format!("no fault in force; the last before: {last}"));
+    }
+    if let Some((node, term)) = leader.and_then(|it| Some((it.node.clone()?, it.term))) {
         let term = term.map_or_else(String::new, |term| format!(", in term {term}"));
         let main = Group::main(&Vec::from_iter(history.events.nemesis()));
         let place = in_raft_group(main.raft_group());
-        text.push_str(&bullet(&format!(
-            "{node} was the newest known leader{place}{term}"
-        )));
+        lines.push(format!("{node} was the newest known leader{place}{term}"));
     }
-    if let Some(versions) = versions {
-        text.push_str(&bullet(&versions));
-    }
-    text
+    lines.extend(versions);
+    format!(
+        "\nMeanwhile:\n{}",
+        String::from_iter(lines.iter().map(|it| bullet(it)))
+    )
 }
 
 #[cfg(test)]

@@ -381,6 +381,7 @@ fn a_foreign_history() {
         report: &judged.report,
         violations: &Violations::find(&history, &judged.report, None, TIME_MS),
         command: "whitewater check history.edn",
+        recipe: &Default::default(),
         checked_in_ms: None,
         plan: None,
         folder: None,

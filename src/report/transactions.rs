@@ -2,6 +2,7 @@
 //! steps.
 
 use checkers::analyses::Analysis;
+use checkers::describe_process;
 use checkers::results::{Anomaly, Check, Isolation};
 use histories::{History, Operation, Outcome, Value};
 use serde::Serialize;
@@ -29,6 +30,9 @@ pub(crate) struct Transaction {
     pub index: u64,
     /// Its statements or steps, with the result of each read.
     pub statements: Vec<String>,
+    /// A heading with its process, node and outcome.
+    #[serde(skip)]
+    pub title: String,
     /// The recorded operation.
     #[serde(skip)]
     pub operation: Operation,
@@ -49,7 +53,11 @@ impl<'a> Violation<'a> {
         let transactions = anomaly.operations.iter().filter_map(|witness| {
             let index = |number: usize| history.events.index(operations.positions(number).0);
             let number = (0..operations.len()).find(|&number| index(number) == witness.index)?;
-            Some(Transaction::new(operations.get(number), script.as_ref()))
+            Some(Transaction::new(
+                history,
+                operations.get(number),
+                script.as_ref(),
+            ))
         });
         Some(Violation {
             anomaly,
@@ -99,7 +107,7 @@ impl<'a> Violation<'a> {
 }
 
 impl Transaction {
-    fn new(operation: Operation, script: Option<&Script>) -> Self {
+    fn new(history: &History, operation: Operation, script: Option<&Script>) -> Self {
         let is_committed = operation.outcome == Outcome::Ok;
         let steps = if is_committed {
             &operation.output
@@ -126,34 +134,24 @@ impl Transaction {
                 Some(statements) => statements.into_iter().map(line).collect(),
                 None => steps.iter().map(Value::to_string).collect(),
             },
+            title: title(history, &operation),
             operation,
         }
     }
+}
 
-    /// Returns a heading with the transaction's process, node and outcome.
-    pub(crate) fn title(&self) -> String {
-        let Operation {
-            process,
-            node,
-            error,
-            ..
-        } = &self.operation;
-        let node = node
-            .as_ref()
-            .map_or(String::new(), |node| format!(" on {node}"));
-        let error = error
-            .as_ref()
-            .map_or(String::new(), |error| format!(": {error}"));
-        let outcome = match self.operation.outcome {
-            Outcome::Ok => "committed",
-            Outcome::Fail => "aborted, perhaps before its last statement",
-            Outcome::Info => "outcome unknown",
-        };
-        format!(
-            "operation {} by process {process}{node}, {outcome}{error}",
-            self.index
-        )
-    }
+fn title(history: &History, operation: &Operation) -> String {
+    let error = String::from_iter(operation.error.iter().map(|error| format!(": {error}")));
+    let outcome = match operation.outcome {
+        Outcome::Ok => "committed",
+        Outcome::Fail => "aborted, perhaps before its last statement",
+        Outcome::Info => "outcome unknown",
+    };
+    let (index, who) = (
+        operation.invoked.index,
+        describe_process(&history.events, operation),
+    );
+    format!("operation {index} by {who}, {outcome}{error}")
 }
 
 fn script(history: &History) -> Option<Script> {

@@ -113,6 +113,29 @@ impl Browser {
         self.until_loaded(url);
     }
 
+    pub(crate) fn address(&mut self) -> String {
+        self.eval("location.href").as_str().unwrap().to_owned()
+    }
+
+    /// Presses Back, which must lead to this address.
+    pub(crate) fn back(&mut self, url: &str) {
+        // The page may be gone before it answers.
+        _ = self.try_eval("history.back()");
+        self.until_loaded(url);
+    }
+
+    pub(crate) fn reload(&mut self) {
+        self.eval("window.isOld = true");
+        self.call("Page.reload", json!({}));
+        self.until("!window.isOld && document.readyState === 'complete'");
+    }
+
+    pub(crate) fn resize(&mut self, width: u32) {
+        let window =
+            json!({ "width": width, "height": 800, "deviceScaleFactor": 2, "mobile": false });
+        self.call("Emulation.setDeviceMetricsOverride", window);
+    }
+
     fn until_loaded(&mut self, url: &str) {
         self.until(&format!(
             "location.href === {url:?} && document.readyState === 'complete'"
@@ -158,7 +181,6 @@ impl Browser {
         let (code, text) = match key {
             "Tab" => (9, ""),
             "Enter" => (13, "\r"),
-            "Home" => (36, ""),
             _ => (0, ""),
         };
         for kind in ["keyDown", "keyUp"] {

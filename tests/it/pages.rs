@@ -1,6 +1,7 @@
 //! What the pages of runs and nights say, in a browser. Their input is written here, so no
 //! cluster runs.
 
+mod explorer;
 pub(crate) mod nights;
 
 use std::fs;
@@ -184,7 +185,7 @@ fn the_page_of_a_run_tells_what_happened() {
                 "2. the value is 2makes the result impossible",
             ),
             ("#selected", "process 77"),
-            ("#gap", "2.7 s, from 302 ms on"),
+            ("#gap", "2.7 s, from 302.000 ms on"),
             ("table.checks", "in force meanwhile: partition, power-loss"),
         ],
     );

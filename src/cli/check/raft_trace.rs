@@ -145,7 +145,14 @@ pub(super) fn check(args: &CheckArgs) -> Result<Exit> {
         false => print_verdict(&describe(&report, &rulings)),
     }
     let exit = Exit::from(report.verdict);
-    let render = || html::raft::page("Raft trace", &report.checks[0], &rulings);
+    let render = || {
+        html::raft::page(
+            "Raft trace",
+            &report.checks[0],
+            &rulings,
+            &super::recipe(args, &files),
+        )
+    };
     let unwritten = page.and_then(|page| page.write(render()).err());
     Ok(unwritten.map_or(exit, |error| exit.worse(complain(error))))
 }

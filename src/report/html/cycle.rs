@@ -1,10 +1,11 @@
 //! Draws cycles of transactions: a row of steps for each, and an arrow for each dependency.
 
+use checkers::abridged;
 use checkers::results::{Anomaly, EdgeKind, Step};
 use histories::{Operation, Outcome, Value};
 use maud::{Markup, html};
 
-use super::facts::{Facts, plain, shorten, who};
+use super::facts::{Facts, plain};
 use super::scale::Px;
 use crate::report::transactions::Violation;
 
@@ -17,7 +18,9 @@ const ROW: f64 = 88.0;
 /// The room for the arrow that closes the cycle.
 const LOOP: f64 = 110.0;
 const CHARACTER_PX: f64 = 7.6;
-const WORD_CHARACTERS_MAX: usize = 16;
+/// The limit for a key or value in a step at which an arrow begins or ends, and for a value in another.
+const LINKED_CHARACTERS_MAX: usize = 56;
+const OTHER_CHARACTERS_MAX: usize = 12;
 /// Of a longer transaction, only steps at which an arrow begins or ends are drawn.
 const CELLS_MAX: usize = 5;
 
@@ -32,7 +35,7 @@ pub(super) fn transactions(facts: &Facts, violation: &Violation<'_>) -> Markup {
             }
             p { (violation.models().join(" ")) }
             @for transaction in &violation.transactions {
-                h3 { (transaction.title()) }
+                h3 { (transaction.title) }
                 pre.command { (transaction.statements.join("\n")) }
             }
         }
@@ -79,9 +82,11 @@ pub(super) fn figure(facts: &Facts, anomaly: &Anomaly) -> Option<Markup> {
     };
     Some(html! {
         figure.cycle {
-            svg viewBox={ "0 0 " (Px(width)) " " (Px(height)) } width=(Px(width)) role="img" aria-label=(anomaly.text) {
-                @for (place, row) in rows.iter().enumerate() { (row.draw(top(place))) }
-                @for edge in edges.iter().enumerate() { (arrow(edge)) }
+            div tabindex="0" {
+                svg viewBox={ "0 0 " (Px(width)) " " (Px(height)) } width=(Px(width)) role="img" aria-label=(anomaly.text) {
+                    @for (place, row) in rows.iter().enumerate() { (row.draw(facts, top(place))) }
+                    @for edge in edges.iter().enumerate() { (arrow(edge)) }
+                }
             }
             figcaption {
                 strong { (anomaly.kind) ": each transaction must come before the next" }
@@ -155,7 +160,7 @@ impl<'a> Row<'a> {
         for (place, step) in steps.iter().enumerate() {
             let is_linked = ends.contains(&Some(&place));
             let text = match is_linked || steps.len() <= CELLS_MAX {
-                true => step_text(step),
+                true => step_text(step, is_linked),
                 false if cells.last().is_some_and(|it| !it.is_linked) => continue,
                 false => "…".to_owned(),
             };
@@ -186,11 +191,11 @@ impl<'a> Row<'a> {
         }
     }
 
-    fn draw(&self, top: f64) -> Markup {
+    fn draw(&self, facts: &Facts, top: f64) -> Markup {
         let index = self.operation.invoked.index;
         html! {
             a href={ "#op-" (index) } { text.strong x="10" y=(Px(top + 12.0)) { "operation " (index) } }
-            text.small.muted x="10" y=(Px(top + 28.0)) { (shorten(&who(self.operation), 23)) }
+            text.small.muted x="10" y=(Px(top + 28.0)) { (abridged(&facts.who(self.operation), 25)) }
             @for Cell { text, left, width, is_linked } in &self.cells {
                 rect.cell.linked[*is_linked] x=(Px(*left)) y=(Px(top)) width=(Px(*width)) height=(CELL_HEIGHT) {}
                 text.code.middle x=(Px(left + width / 2.0)) y=(Px(top + 19.0)) { (text) }
@@ -199,15 +204,17 @@ impl<'a> Row<'a> {
     }
 }
 
-/// Formats a step such as `r x [1 2]`. A long list keeps its end, where the newest elements are.
-fn step_text(step: &Value) -> String {
+/// Formats a step such as `r x [1 2]`.
+fn step_text(step: &Value, is_linked: bool) -> String {
+    let part = |text: String| abridged(&text, LINKED_CHARACTERS_MAX);
     let Some([f, key, value]) = step.as_list() else {
-        return shorten(&step.to_string(), 2 * WORD_CHARACTERS_MAX);
+        return part(step.to_string());
     };
-    let value = match value.as_list() {
-        Some([_, _, .., before, last]) => format!("[… {before} {last}]"),
-        _ => value.to_string(),
-    };
-    let part = |text: &str| shorten(text, WORD_CHARACTERS_MAX);
-    format!("{} {} {}", part(&plain(f)), part(&plain(key)), part(&value))
+    let value = Some(value.to_string()).filter(|it| is_linked || it.len() <= OTHER_CHARACTERS_MAX);
+    let parts = [
+        plain(f),
+        plain(key),
+        value.unwrap_or_else(|| "…".to_owned()),
+    ];
+    parts.map(part).join(" ")
 }

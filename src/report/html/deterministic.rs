@@ -10,7 +10,8 @@ use maud::{Markup, html};
 
 use super::facts::Facts;
 use super::frame::{RIGHT, Strips, WIDTH, axis_height, time_axis};
-use super::scale::{Px, TimeAxis, in_ms};
+use super::scale::{Px, TimeAxis};
+use crate::report::clock::in_ms;
 use crate::store::Stack;
 use crate::store::rewind::Rewind;
 use crate::units::amount;

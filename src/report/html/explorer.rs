@@ -9,18 +9,21 @@ mod operations;
 use std::sync::LazyLock;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use checkers::Verdict;
+use checkers::{Verdict, abridged};
 use histories::{Operation, Outcome};
 use maud::{Markup, PreEscaped, html};
 use serde_json::{Value as Json, json};
 use sha2::{Digest, Sha256};
 
-use super::facts::{Facts, plain};
+use super::facts::Facts;
+use super::tables::ROWS_MAX;
 use super::{Page, order};
 use crate::judge::diagnosis::Scene;
+use crate::judge::values::is_read;
 use crate::judge::violations::Violation;
+use crate::report::clock::Clock;
 use crate::report::proof::charge;
-use crate::terminal::{harmless, shortened};
+use crate::terminal::harmless;
 
 const SCRIPT: &str = concat!(
     "'use strict';\n",
@@ -44,7 +47,8 @@ pub(crate) static POLICY: LazyLock<String> = LazyLock::new(|| {
 });
 
 /// The controls, plots and tables that the script fills.
-pub(super) fn markup(page: &Page<'_>) -> Markup {
+pub(super) fn markup(page: &Page<'_>, clock: Clock) -> Markup {
+    let [from, to] = ["from", "to"].map(|end| format!("{end} ({})", clock.unit()));
     let is_invalid = page.report.verdict == Verdict::Invalid;
     html! {
         noscript { p.warning { "Plots, logs and filters need JavaScript. The verdict and its proof are below." } }
@@ -55,7 +59,7 @@ pub(super) fn markup(page: &Page<'_>) -> Markup {
             div #violation aria-live="polite" {
                 @for violation in &page.violations.found {
                     p hidden {
-                        (text(&violation.text, 600)) ". "
+                        (violation.text) ". "
                         @if let Some(order) = &violation.order { (order::story(order)) }
                     }
                 }
@@ -70,19 +74,19 @@ pub(super) fn markup(page: &Page<'_>) -> Markup {
                 aria-label="Operations, node roles and faults over time. The tables below have the same facts." {}
             p #keys .muted {
                 "Drag to zoom, or click a plot and use the wheel. Keys: + and - zoom, ← and → move, 0 shows the whole run, "
-                "n and p go to the next and previous violation, j and k to the next and previous operation."
+                "n and p go to the next and previous violation, j and k to the next and previous operation. "
+                "The tables follow the visible range, and the page's address holds the view."
             }
             p #capture hidden {}
-            section #logs hidden {
+            @if page.folder.is_some() { section #logs hidden {
                 h2 { "Logs" }
-                div.controls {
-                    label { "search " input #log-search type="search"; }
-                    label { "file " select #log-file {} }
-                    button #log-earlier { "Earlier" } button #log-later { "Later" }
-                    output #log-count {}
+                form.controls autocomplete="off" {
+                    label { "search " input #log-search name="search" type="search"; }
+                    label { "file " select #log-file name="file" {} }
+                    (paging("log-"))
                 }
                 (table("log lines", &["time (ms)", "file and line", "text"]))
-            }
+            } }
             h2 { "Clients" }
             p #gap {}
             p #final .muted hidden {
@@ -93,15 +97,27 @@ pub(super) fn markup(page: &Page<'_>) -> Markup {
             p #selected aria-live="polite" {}
             section #operations {
                 h2 { "Operations" }
-                div.controls {
-                    @for name in ["key", "process", "node", "outcome"] { label { (name) " " select id={ "filter-" (name) } {} } }
-                    label { input #filter-writes type="checkbox"; " only writes" }
-                    button #earlier { "Earlier" } button #later { "Later" }
-                    output #count {}
+                form.controls autocomplete="off" {
+                    @for name in ["key", "process"] {
+                        label { (name) " " input id={ "filter-" (name) } name=(name) type="search" list=(name); }
+                        datalist id=(name) {}
+                    }
+                    label { "operation " input #filter-operation name="operation" type="search"; }
+                    @for name in ["node", "outcome"] { label { (name) " " select id={ "filter-" (name) } name=(name) {} } }
+                    label { input #filter-writes name="writes" type="checkbox"; " only writes" }
+                    (paging(""))
                 }
-                (table("operations", &["index", "from (ms)", "to (ms)", "process", "node", "key", "operation", "outcome", "in the longest order", "note"]))
+                (table("operations", &["index", &from, &to, "process", "node", "key", "operation", "outcome", "in the longest order", "note"]))
             }
         }
+    }
+}
+
+fn paging(prefix: &str) -> Markup {
+    html! {
+        button id={ (prefix) "earlier" } type="button" { "Earlier" }
+        button id={ (prefix) "later" } type="button" { "Later" }
+        output id={ (prefix) "count" } {}
     }
 }
 
@@ -117,83 +133,116 @@ fn table(name: &str, columns: &[&str]) -> Markup {
 pub(super) fn script(page: &Page<'_>, facts: &Facts) -> Markup {
     let scene = Scene::new(page.history, page.report);
     let focus_ns = (page.report.verdict == Verdict::Invalid).then(|| scene.time_ns());
-    let violations = &page.violations.found;
-    let notes: Vec<_> = violations.iter().map(notes).collect();
-    let marked = notes.iter().flatten().map(|(index, _)| *index).collect();
-    let violation = |(place, (it, notes)): (usize, (&Violation, &Vec<_>))| {
-        let order = it
-            .order
-            .iter()
-            .filter(|_| place < ORDERS_MAX)
-            .flat_map(|order| {
-                let steps = (order.earlier + 1..).zip(&order.steps);
-                steps.map(|(number, it)| {
-                    json!([
-                        it.operation.invoked.index,
-                        format!("{number}. {}", text(&it.state, 80))
-                    ])
-                })
-            });
+    let (violations, marks) = (&page.violations.found, marks(page, facts));
+    let violation = |it: &Violation| {
         json!({
-            "key": it.key.as_ref().map(|key| text(&plain(key), 80)),
+            "key": it.key.as_ref().map(operations::key_name),
             "operations": it.operations.iter().map(|it| it.invoked.index).collect::<Json>(),
-            "suspects": Vec::from_iter(it.culprit.iter().chain(&it.other_suspects)),
-            "story": story_ns(&scene, &it.operations).map(|it| it.map(us)),
-            "notes": notes,
-            "order": order.collect::<Json>(),
+            "story": story_ns(&scene, it).map(|it| it.map(us)),
         })
     };
+    let orders = violations.iter().take(ORDERS_MAX).flat_map(|it| &it.order);
+    let steps = orders.flat_map(|order| (order.earlier + 1..).zip(&order.steps));
+    let states = steps.map(|(number, it)| {
+        json!([
+            it.operation.invoked.index,
+            format!("{number}. {}", text(&it.state, 300))
+        ])
+    });
+    let gap_ns = operations::longest_gap(facts).filter(|_| facts.clock != Clock::Events);
+    let centre_ns = focus_ns.or(gap_ns.map(|it| it[0])).unwrap_or(0);
     let data = json!({
+        "start": us(facts.start_ns),
         "end": us(facts.end_ns),
         "focus": focus_ns.map(us),
         "onset": scene.span_ns().map(us),
-        "clients": facts.clients,
-        "violations": violations.iter().zip(&notes).enumerate().map(violation).collect::<Json>(),
+        "clock": facts.clock,
+        "violations": violations.iter().map(violation).collect::<Json>(),
+        "marks": marks,
+        "states": states.collect::<Json>(),
         "overview": operations::overview(facts),
-        "gap": operations::longest_gap(facts),
+        "gap": gap_ns.map(|it| it.map(us)),
         "ending": operations::ending(facts),
         "nodes": cluster::nodes(&scene, facts),
         "faults": cluster::faults(facts),
-        "logs": page.folder.map(|folder| logs::near(folder, page.is_in_folder, focus_ns.unwrap_or(facts.end_ns))),
+        "logs": page.folder.map(|folder| logs::near(folder, page.is_in_folder, centre_ns)),
         "capture": page.folder.and_then(|folder| cluster::capture(folder, page.history)),
     });
-    let key = violations.first().and_then(|it| it.key.as_ref());
-    let columns = operations::Columns::new(facts, focus_ns.unwrap_or(0), key, &marked);
+    let marked = marks.iter().map(|it| it.0).collect();
+    let rows = operations::rows(
+        page,
+        facts,
+        [centre_ns, gap_ns.map_or(centre_ns, |it| it[0])],
+        &marked,
+    );
     // Without `<`, no text can end the element.
-    let escaped = |json: String| PreEscaped(json.replace('<', "\\u003c"));
+    let escaped = |json: Json| PreEscaped(json.to_string().replace('<', "\\u003c"));
     html! {
-        script #data type="application/json" { (escaped(data.to_string())) }
-        script #columns type="application/json" { (escaped(serde_json::to_string(&columns).unwrap_or_default())) }
-        script { (PreEscaped(SCRIPT)) }
+        script #data type="application/json" { (escaped(data)) }
+        script #rows type="application/json" { (escaped(rows)) }
+        (code())
     }
 }
 
+/// The script. On a page without data, it only copies the issue.
+pub(super) fn code() -> Markup {
+    html! { script { (PreEscaped(SCRIPT)) } }
+}
+
+/// Returns the part that operations have in violations: their index, the violation's place among
+/// those that the page steps through, a note, and whether they are wrong. A later one replaces an earlier.
+fn marks(page: &Page<'_>, facts: &Facts) -> Vec<(u64, Option<usize>, &'static str, bool)> {
+    let mut marks = Vec::new();
+    let findings = page.report.checks.iter().flat_map(|it| &it.findings);
+    for anomaly in findings.flat_map(|it| it.anomalies.iter().take(ROWS_MAX)) {
+        let all = (anomaly.operations.iter()).filter_map(|it| facts.operation(it.index));
+        for it in all.clone() {
+            let is_wrong = anomaly.is_violation && shows_anomaly(it, all.clone());
+            marks.push((it.invoked.index, None, anomaly.kind, is_wrong));
+        }
+    }
+    for (place, violation) in page.violations.found.iter().enumerate().rev() {
+        let Violation {
+            operations,
+            culprit,
+            other_suspects,
+            ..
+        } = violation;
+        for (it, note) in notes(violation) {
+            let is_wrong = culprit.is_none() && shows_anomaly(it, operations.iter());
+            marks.push((it.invoked.index, Some(place), note, is_wrong));
+        }
+        for it in (culprit.iter().chain(other_suspects)).filter_map(|at| operations.get(*at)) {
+            marks.push((it.invoked.index, Some(place), charge(other_suspects), true));
+        }
+    }
+    marks
+}
+
+/// An anomaly blames none of its operations. It shows in its transactions and reads, or else in all.
+fn shows_anomaly<'a>(operation: &Operation, mut all: impl Iterator<Item = &'a Operation>) -> bool {
+    &*operation.f == "txn" || is_read(operation) || !all.any(is_read)
+}
+
 /// Returns a note for each operation that has a part in a violation. A later one replaces an earlier.
-fn notes(violation: &Violation) -> Vec<(u64, &'static str)> {
+fn notes(violation: &Violation) -> Vec<(&Operation, &'static str)> {
     let part = violation
         .culprit
         .map_or("shows the anomaly", |_| "in the counterexample");
     let mut notes = Vec::from_iter(violation.operations.iter().map(|it| (it, part)));
     if let Some(order) = &violation.order {
         if let Some(allowed) = &order.allowed {
-            notes.extend(
-                allowed
-                    .after
-                    .iter()
-                    .map(|it| (it, "makes the result possible")),
-            );
+            notes.extend((allowed.after.iter()).map(|it| (it, "makes the result possible")));
             notes.push((&allowed.until, "makes the result impossible"));
         }
         notes.push((&order.stuck, "no order gets past it"));
     }
-    let suspects = violation.culprit.iter().chain(&violation.other_suspects);
-    let suspects = suspects.filter_map(|place| violation.operations.get(*place));
-    notes.extend(suspects.map(|suspect| (suspect, charge(&violation.other_suspects))));
-    Vec::from_iter(notes.into_iter().map(|(it, note)| (it.invoked.index, note)))
+    notes
 }
 
-/// Returns the time of these operations, with the election and the fault that led up to them.
-fn story_ns(scene: &Scene<'_>, operations: &[Operation]) -> Option<[u64; 2]> {
+/// Returns the time of a violation's operations, with the election and the fault that led up to them.
+fn story_ns(scene: &Scene<'_>, violation: &Violation) -> Option<[u64; 2]> {
+    let operations = &violation.operations;
     let end_ns = |it: &Operation| {
         it.ended
             .filter(|_| it.outcome == Outcome::Ok)
@@ -212,7 +261,11 @@ fn story_ns(scene: &Scene<'_>, operations: &[Operation]) -> Option<[u64; 2]> {
     let election_ns = election_ns.filter(|at_ns| {
         is_recent(at_ns) && (has_rivals || first_ns.saturating_sub(*at_ns) <= AFTERMATH_NS)
     });
-    let from_ns = first_ns.min(election_ns.unwrap_or(first_ns));
+    let noted = notes(violation)
+        .into_iter()
+        .map(|(it, _)| it.invoked.time_ns);
+    let noted = noted.filter(|at_ns| first_ns.saturating_sub(*at_ns) <= AFTERMATH_NS);
+    let from_ns = noted.chain(election_ns).fold(first_ns, u64::min);
     let faults = scene.faults.iter().filter(|fault| {
         (fault.heal).is_none_or(|it| from_ns.saturating_sub(it.time_ns) <= AFTERMATH_NS)
     });
@@ -227,14 +280,11 @@ fn story_ns(scene: &Scene<'_>, operations: &[Operation]) -> Option<[u64; 2]> {
 }
 
 /// Shortens untrusted text and escapes its control characters.
-fn text(raw: &str, columns: usize) -> String {
-    match raw.len() <= columns {
-        true => harmless(raw).into_owned(),
-        false => harmless(&shortened(raw, columns)).into_owned(),
-    }
+fn text(raw: &str, characters: usize) -> String {
+    harmless(&abridged(raw, characters)).into_owned()
 }
 
-/// The script's unit of time is the microsecond.
+/// The script's unit of time is the microsecond. Without times, an event counts as a nanosecond.
 fn us(time_ns: u64) -> f64 {
     time_ns as f64 / 1e3
 }

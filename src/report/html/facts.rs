@@ -2,16 +2,19 @@
 
 use std::sync::Arc;
 
+use checkers::describe_process;
 use faults::evidence::Parameters;
-use histories::{Event, Fault, FaultSpan, History, Operation, Outcome, Value};
+use histories::{Event, EventType, Events, Fault, FaultSpan, History, Operation, Value};
 
 use super::roles;
-use super::scale::in_ms;
+use crate::judge::words::describe_with;
 use crate::notes::ending::rest_index;
 use crate::notes::groups::Group;
 use crate::notes::incidents::NodeExit;
 use crate::notes::roles::{InferredLeader, Leader, Roles};
 use crate::notes::{Note, Noted};
+use crate::report::clock::{Clock, in_ms};
+use crate::terminal::shortened;
 
 /// The history data shown on the page.
 pub(super) struct Facts {
@@ -27,7 +30,12 @@ pub(super) struct Facts {
     /// What the page calls them, which says so if they are inferred.
     pub leader_title: String,
     pub exits: Vec<Exit>,
+    /// The times of another tool may count from 1970.
+    pub start_ns: u64,
     pub end_ns: u64,
+    pub clock: Clock,
+    /// Has only the names of the clients.
+    pub names: Events,
     /// The number of clients, if the history records it.
     pub clients: Option<u64>,
 }
@@ -70,9 +78,13 @@ impl Facts {
         });
         let told = |it: &Event| match it.value.is_nil() {
             true => it.f.to_string(),
-            false => format!("{} {}", it.f, shorten(&readable(&it.value), 80)),
+            false => format!("{} {}", it.f, shortened(&readable(&it.value), 80)),
         };
+        let mut names = Events::new();
+        names.client_names = history.events.client_names.clone();
         Facts {
+            names,
+            clock: Clock::of(history),
             before_final_reads: operations
                 .partition_point(|it| rest.is_none_or(|rest| it.invoked.index < rest)),
             foreign_faults: foreign.map(|it| (it.time_ns, told(it))).collect(),
@@ -89,6 +101,10 @@ impl Facts {
             operations,
             faults,
             exits: NodeExit::all(&nemesis).map(exit).collect(),
+            start_ns: match (&history.header.run, history.events.times_ns()) {
+                (None, [first, ..]) => *first,
+                _ => 0,
+            },
             end_ns: history.events.last().map_or(0, |event| event.time_ns),
             clients: history
                 .header
@@ -105,6 +121,27 @@ impl Facts {
             .operations
             .binary_search_by_key(&index, |it| it.invoked.index);
         self.operations.get(place.ok()?)
+    }
+
+    /// `process 13 on n2`.
+    pub(super) fn who(&self, operation: &Operation) -> String {
+        describe_process(&self.names, operation)
+    }
+
+    /// Returns an operation's description for a tooltip.
+    pub(super) fn details(&self, operation: &Operation) -> String {
+        let ended = operation.ended.map(|it| self.clock.moment(it.time_ns));
+        format!(
+            "operation {}: {}\n{}\ninvoked at {}\n{}",
+            operation.invoked.index,
+            describe(operation, checkers::brief),
+            self.who(operation),
+            self.clock.moment(operation.invoked.time_ns),
+            match ended {
+                Some(at) => format!("{} at {at}", EventType::from(operation.outcome).name()),
+                None => "no completion was recorded".to_owned(),
+            }
+        )
     }
 }
 
@@ -135,12 +172,6 @@ impl Band {
     }
 }
 
-/// `process 13 on n2`, as the checkers say it.
-pub(super) fn who(operation: &Operation) -> String {
-    let node = operation.node.iter().map(|node| format!(" on {node}"));
-    format!("process {}{}", operation.process, String::from_iter(node))
-}
-
 fn exit(noted: Noted<NodeExit>) -> Exit {
     let (node, details) = match noted.note {
         Ok(exit) => (exit.node, exit.text),
@@ -153,11 +184,21 @@ fn exit(noted: Noted<NodeExit>) -> Exit {
     }
 }
 
-/// Formats a value, without quotes if it is a string.
-pub(super) fn plain(value: &Value) -> String {
-    value
-        .as_text()
-        .map_or_else(|| value.to_string(), str::to_owned)
+/// Formats a key, without quotes if it is a string that no other value looks like.
+pub(super) fn plain(key: &Value) -> String {
+    let quoted = key.to_string();
+    let is_plain = |text: &&str| {
+        let is_literal = ["nil", "true", "false"].contains(text) || text.parse::<i64>().is_ok();
+        let is_edge = |it: char| " [{".contains(it);
+        quoted.len() == text.len() + 2
+            && !is_literal
+            && !text.starts_with(is_edge)
+            && !text.ends_with(' ')
+            && !text.is_empty()
+    };
+    key.as_text()
+        .filter(is_plain)
+        .map_or(quoted.clone(), str::to_owned)
 }
 
 /// Formats a value for display: `shape: one, cut: [[n1 n2] [n2 n1]]`. Strings are quoted unless
@@ -170,10 +211,8 @@ pub(super) fn readable(value: &Value) -> String {
     match value {
         Value::Text(text) if name(text) => text.to_string(),
         Value::List(values) => {
-            format!(
-                "[{}]",
-                values.iter().map(readable).collect::<Vec<_>>().join(" ")
-            )
+            let values = Vec::from_iter(values.iter().map(readable));
+            format!("[{}]", values.join(" "))
         }
         Value::Map(entries) => {
             let entry = |(key, value): &(Value, Value)| {
@@ -188,79 +227,11 @@ pub(super) fn readable(value: &Value) -> String {
     }
 }
 
-/// `ok`, `fail` or `info`.
-pub(super) fn outcome_name(outcome: Outcome) -> &'static str {
-    match outcome {
-        Outcome::Ok => "ok",
-        Outcome::Fail => "fail",
-        Outcome::Info => "info",
-    }
-}
-
-/// Describes an operation: `read k1-0 → 7`, `write k1-0 8`, `cas k1-0 7 to 8 → ?`.
-pub(super) fn describe(operation: &Operation) -> String {
-    let mut text = operation.f.to_string();
-    if let Some(key) = &operation.key {
-        text = format!("{text} {}", plain(key));
-    }
-    match (&*operation.f, operation.input.as_list()) {
-        _ if operation.input.is_nil() => {}
-        ("cas", Some([old, new])) => text = format!("{text} {old} to {new}"),
-        _ => text = format!("{text} {}", operation.input),
-    }
-    match operation.outcome {
-        Outcome::Fail => text + " → failed",
-        Outcome::Info => text + " → ?",
-        Outcome::Ok => {
-            let repeats = operation.output.is_nil() || operation.output == operation.input;
-            if repeats && !operation.input.is_nil() {
-                return text;
-            }
-            format!("{text} → {}", operation.output)
-        }
-    }
-}
-
-/// Returns an operation's full description for a tooltip.
-pub(super) fn details(operation: &Operation) -> String {
-    let ms = |ns| in_ms(ns, 6);
-    let mut lines = vec![
-        describe(operation),
-        who(operation),
-        format!(
-            "{}, invoked at {} ms",
-            outcome_name(operation.outcome),
-            ms(operation.invoked.time_ns)
-        ),
-    ];
-    match operation.ended {
-        Some(ended) => {
-            let took = ended.time_ns.saturating_sub(operation.invoked.time_ns);
-            lines.push(format!(
-                "ended at {} ms, after {} ms",
-                ms(ended.time_ns),
-                ms(took)
-            ));
-        }
-        None => lines.push("no completion was recorded".to_owned()),
-    }
-    if !operation.path.is_empty() {
-        lines.push(format!("tried {}", operation.path.join(", ")));
-    }
-    if let Some(error) = &operation.error {
-        lines.push(format!("error: {error}"));
-    }
-    lines.push(format!("operation {}", operation.invoked.index));
-    lines.join("\n")
-}
-
-/// Truncates text to `characters`, ending with an ellipsis.
-pub(super) fn shorten(text: &str, characters: usize) -> String {
-    if text.chars().count() <= characters {
-        return text.to_owned();
-    }
-    text.chars()
-        .take(characters.saturating_sub(1))
-        .chain(['…'])
-        .collect()
+/// Describes an operation with its key: `read → 7 on key k1-0`. `cut` shortens each value.
+pub(super) fn describe(operation: &Operation, cut: impl Fn(&str) -> String) -> String {
+    let key = operation
+        .key
+        .iter()
+        .map(|key| format!(" on key {}", cut(&plain(key))));
+    describe_with(operation, &cut) + &String::from_iter(key)
 }

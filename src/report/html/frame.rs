@@ -5,8 +5,10 @@ use std::ops::Range;
 
 use maud::{Markup, html};
 
-use super::facts::{Band, Facts, shorten};
-use super::scale::{CHARACTER_PX, Px, TimeAxis, duration, in_ms};
+use super::facts::{Band, Facts};
+use super::scale::{CHARACTER_PX, Px, TimeAxis, duration};
+use crate::report::clock::Clock;
+use crate::terminal::shortened;
 
 /// The width of every picture.
 pub(super) const WIDTH: f64 = 1_160.0;
@@ -55,20 +57,12 @@ impl<'a> Strips<'a> {
     }
 
     fn new(facts: &'a Facts, axis: &'a TimeAxis, faults: Vec<(String, Vec<&'a Band>)>) -> Self {
-        let leaders = facts
-            .leaders
-            .iter()
-            .any(|leader| leader.at_ns <= axis.end_ns());
-        let exits = facts
-            .exits
-            .iter()
-            .any(|exit| axis.point(exit.at_ns).is_some());
         Strips {
             facts,
             axis,
             faults,
-            leaders,
-            exits,
+            leaders: facts.leaders.iter().any(|it| it.at_ns <= axis.end_ns()),
+            exits: facts.exits.iter().any(|it| axis.point(it.at_ns).is_some()),
         }
     }
 
@@ -135,10 +129,8 @@ impl<'a> Strips<'a> {
         match (&faults[..], begun) {
             ([_, ..], _) => format!("In force meanwhile: {}.", faults.join(", ")),
             ([], [.., (at_ns, last)]) => {
-                format!(
-                    "The last event of the nemesis until then: {last}, at {} ms.",
-                    in_ms(*at_ns, 3)
-                )
+                let at = self.axis.clock.moment(*at_ns);
+                format!("The last event of the nemesis until then: {last}, at {at}.")
             }
             ([], []) => "The history has no fault in force meanwhile.".to_owned(),
         }
@@ -163,7 +155,7 @@ impl<'a> Strips<'a> {
         let x = self.axis.plot.start - 8.0;
         let room = (x / CHARACTER_PX) as usize;
         html! {
-            text.end.small x=(Px(x)) y=(Px(top + 14.0)) { title { (name) } (shorten(name, room)) }
+            text.end.small x=(Px(x)) y=(Px(top + 14.0)) { title { (name) } (shortened(name, room)) }
         }
     }
 
@@ -234,7 +226,7 @@ impl<'a> Strips<'a> {
                 g {
                     title {
                         "process of " (exit.node) " ended: "
-                        (shorten(&exit.details, TITLE_CHARACTERS_MAX))
+                        (shortened(&exit.details, TITLE_CHARACTERS_MAX))
                     }
                     path.cross d={ "M" (Px(x - 4.0)) " " (Px(top + 6.0)) "l8 8m0 -8l-8 8" } {}
                     @if labelled {
@@ -267,11 +259,18 @@ pub(super) fn axis_height(axis: &TimeAxis) -> f64 {
 /// The time axis below a plot, with its lines through the plot.
 pub(super) fn time_axis(axis: &TimeAxis, y: &Range<f64>) -> Markup {
     let middle = (axis.plot.start + axis.plot.end) / 2.0;
+    let (length, title): (fn(u64) -> String, _) = match axis.clock {
+        Clock::Events => (
+            |count| format!("{count} events"),
+            "events in order (the history has no times)",
+        ),
+        _ => (duration, "time since the run's start (ms)"),
+    };
     html! {
         @for part in axis.breaks() {
             rect.gap x=(Px(part.x.start + 6.0)) y=(Px(y.start))
                 width=(Px(part.x.end - part.x.start - 12.0)) height=(Px(y.end - y.start)) {
-                title { (duration(part.skipped_ns)) " compressed" }
+                title { (length(part.skipped_ns)) " compressed" }
             }
         }
         line.axis x1=(Px(axis.plot.start)) x2=(Px(axis.plot.end)) y1=(Px(y.end)) y2=(Px(y.end)) {}
@@ -283,12 +282,10 @@ pub(super) fn time_axis(axis: &TimeAxis, y: &Range<f64>) -> Markup {
             @let x = (part.x.start + part.x.end) / 2.0;
             path.zigzag d={ "M" (Px(x - 6.0)) " " (Px(y.end + 4.0)) "l4 -8l4 8l4 -8" } {}
             text.middle.small.muted x=(Px(x)) y=(Px(y.end + 30.0)) {
-                "‹" (duration(part.skipped_ns)) "›"
+                "‹" (length(part.skipped_ns)) "›"
             }
         }
-        text.middle.small.muted x=(Px(middle)) y=(Px(y.end + axis_height(axis) - 8.0)) {
-            "time since the run's start (ms)"
-        }
+        text.middle.small.muted x=(Px(middle)) y=(Px(y.end + axis_height(axis) - 8.0)) { (title) }
     }
 }
 

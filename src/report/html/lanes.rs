@@ -2,23 +2,25 @@
 
 use std::ops::Range;
 
-use checkers::CoreOperation;
 use checkers::results::Counterexample;
+use checkers::{CoreOperation, abridged, brief};
 use histories::Outcome;
 use maud::{Markup, html};
 
-use super::facts::{Facts, describe, details, shorten, who};
+use super::facts::{Facts, describe};
 use super::frame::{RIGHT, Strips, WIDTH, axis_height, swatch, time_axis};
-use super::scale::{CHARACTER_PX, Px, TimeAxis, in_ms};
-use crate::judge::words::describe_in;
+use super::scale::{CHARACTER_PX, Px, TimeAxis};
+use crate::judge::words::{describe_in, describe_operation};
+use crate::report::clock::Clock;
 use crate::report::proof::{charge, is_suspect};
 
 /// The maximum number of operations drawn. The table lists all of them.
 const CORE_LANES_MAX: usize = 40;
 /// Guide lines are drawn only for up to this many operations.
 const GUIDED_MAX: usize = 14;
-/// Where the counterexample's lanes begin.
-const CORE_LEFT: f64 = 300.0;
+/// The limit for a label on the left, and the width of a digit in it, which is bold.
+const LABEL_CHARACTERS_MAX: usize = 75;
+const DIGIT_PX: f64 = 9.1;
 const CORE_LANE: f64 = 44.0;
 
 /// The picture of a counterexample, without its explanation.
@@ -27,7 +29,20 @@ pub(super) fn counterexample(facts: &Facts, found: &Counterexample) -> Markup {
     if core.is_empty() {
         return html! { p.muted { "The counterexample has no operations to show." } };
     }
-    let axis = core_axis(core, CORE_LEFT..WIDTH - RIGHT);
+    let labels = Vec::from_iter(core.iter().map(|CoreOperation { operation, .. }| {
+        let words = match found.key {
+            Some(_) => describe_in(found, operation, describe_operation),
+            None => describe_in(found, operation, |it| describe(it, brief)),
+        };
+        let who = format!(
+            "operation {}, {}",
+            operation.invoked.index,
+            facts.who(operation)
+        );
+        [words, who].map(|it| abridged(&it, LABEL_CHARACTERS_MAX))
+    }));
+    let left = room(labels.iter().flatten(), DIGIT_PX);
+    let axis = core_axis(core, left..WIDTH - RIGHT, facts.clock);
     let strips = Strips::per_fault(facts, &axis);
     let top = 6.0 + strips.height();
     let plot = top..top + core.len() as f64 * CORE_LANE;
@@ -47,7 +62,12 @@ pub(super) fn counterexample(facts: &Facts, found: &Counterexample) -> Markup {
             @if core.len() <= GUIDED_MAX { (guides(core, &axis, &plot)) }
             (strips.draw(4.0))
             @for (i, operation) in core.iter().enumerate() {
-                (core_lane(found, operation, is_suspect(found, skipped + i), &axis, y(i)))
+                g.lane {
+                    title { (facts.details(&operation.operation)) }
+                    text.strong x="6" y=(Px(y(i) + 18.0)) { (labels[i][0]) }
+                    text.small.muted x="6" y=(Px(y(i) + 34.0)) { (labels[i][1]) }
+                    (core_lane(found, operation, is_suspect(found, skipped + i), &axis, y(i)))
+                }
             }
         }
         (core_caption(&strips, &axis))
@@ -58,6 +78,11 @@ pub(super) fn counterexample(facts: &Facts, found: &Counterexample) -> Markup {
             }
         }
     }
+}
+
+/// Returns the width of a column of labels.
+pub(super) fn room<'a>(labels: impl Iterator<Item = &'a String>, digit_px: f64) -> f64 {
+    labels.map(|it| it.chars().count()).fold(20, usize::max) as f64 * digit_px + 16.0
 }
 
 /// Returns the operations to draw and how many precede them. If there are too many, keeps
@@ -76,7 +101,7 @@ fn shown(found: &Counterexample) -> (&[CoreOperation], usize) {
 }
 
 /// Builds the time axis from the invocations and the completions that constrain the order.
-pub(super) fn core_axis(core: &[CoreOperation], plot: Range<f64>) -> TimeAxis {
+pub(super) fn core_axis(core: &[CoreOperation], plot: Range<f64>, clock: Clock) -> TimeAxis {
     let end_ns = |one: &CoreOperation| {
         one.operation
             .ended
@@ -92,11 +117,13 @@ pub(super) fn core_axis(core: &[CoreOperation], plot: Range<f64>) -> TimeAxis {
     // Admission for the longest time printed beside a bar.
     let longest = moments
         .iter()
-        .map(|ns| in_ms(*ns, 3).len())
+        .map(|ns| clock.at(*ns).len())
         .max()
         .unwrap_or(0);
     let margin = longest as f64 * CHARACTER_PX + 14.0;
-    TimeAxis::broken(moments, &spans, plot, margin)
+    let mut axis = TimeAxis::broken(moments, &spans, plot, margin);
+    axis.clock = clock;
+    axis
 }
 
 /// Draws a guide line at each completion, for comparing lanes.
@@ -120,7 +147,6 @@ fn core_lane(
     top: f64,
 ) -> Markup {
     let operation = &one.operation;
-    let room = ((CORE_LEFT - 16.0) / CHARACTER_PX) as usize;
     let ended = operation.ended.filter(|_| one.is_bounded());
     let begin = axis.x(operation.invoked.time_ns);
     let end = ended.map_or(axis.plot.end, |ended| {
@@ -128,40 +154,30 @@ fn core_lane(
     });
     let note = match culprit {
         true => Some(format!("✗ {}", charge(&found.other_suspects))),
-        false => note(one),
+        false => note(one, axis.clock),
     };
     // The note goes where there is more room.
     let leftwards = begin > (axis.plot.start + axis.plot.end) / 2.0;
     let (note_x, anchor) = if leftwards { (end, "end") } else { (begin, "") };
     html! {
-        g.lane {
-            title { (details(operation)) }
-            line.separator x1="0" x2=(WIDTH) y1=(Px(top + CORE_LANE)) y2=(Px(top + CORE_LANE)) {}
-            text.strong x="6" y=(Px(top + 18.0)) { (shorten(&describe_in(found, operation, describe), room)) }
-            text.small.muted x="6" y=(Px(top + 34.0)) { (shorten(&format!("operation {}, {}", operation.invoked.index, who(operation)), room)) }
-            rect class=(core_class(one, culprit)) x=(Px(begin)) y=(Px(top + 8.0))
-                width=(Px(end - begin)) height="14" {}
-            @if ended.is_none() {
-                path.open d={ "M" (Px(begin)) " " (Px(top + 8.0)) "H" (Px(end))
-                    "M" (Px(begin)) " " (Px(top + 22.0)) "H" (Px(end)) } {}
-            }
-            text.end.time x=(Px(begin - 5.0)) y=(Px(top + 19.0)) {
-                (in_ms(operation.invoked.time_ns, 3))
-            }
-            @if let Some(ended) = ended {
-                text.time x=(Px(end + 5.0)) y=(Px(top + 19.0)) {
-                    (in_ms(ended.time_ns, 3))
-                }
-            }
-            @if let Some(note) = note {
-                text.small.halo.(anchor).bad[culprit].muted[!culprit]
-                    x=(Px(note_x)) y=(Px(top + 36.0)) { (note) }
-            }
+        line.separator x1="0" x2=(WIDTH) y1=(Px(top + CORE_LANE)) y2=(Px(top + CORE_LANE)) {}
+        rect class=(core_class(one, culprit)) x=(Px(begin)) y=(Px(top + 8.0))
+            width=(Px(end - begin)) height="14" {}
+        @if ended.is_none() {
+            path.open d={ "M" (Px(begin)) " " (Px(top + 8.0)) "H" (Px(end))
+                "M" (Px(begin)) " " (Px(top + 22.0)) "H" (Px(end)) } {}
+        }
+        text.end.time x=(Px(begin - 5.0)) y=(Px(top + 19.0)) { (axis.clock.at(operation.invoked.time_ns)) }
+        @if let Some(ended) = ended {
+            text.time x=(Px(end + 5.0)) y=(Px(top + 19.0)) { (axis.clock.at(ended.time_ns)) }
+        }
+        @if let Some(note) = note {
+            text.small.halo.(anchor).bad[culprit].muted[!culprit] x=(Px(note_x)) y=(Px(top + 36.0)) { (note) }
         }
     }
 }
 
-fn core_class(one: &CoreOperation, culprit: bool) -> &'static str {
+pub(super) fn core_class(one: &CoreOperation, culprit: bool) -> &'static str {
     match (one.is_bounded(), one.operation.outcome) {
         (true, _) if culprit => "bar culprit",
         (true, _) => "bar ok",
@@ -171,14 +187,14 @@ fn core_class(one: &CoreOperation, culprit: bool) -> &'static str {
 }
 
 /// Returns the annotation for an unbounded operation.
-fn note(one: &CoreOperation) -> Option<String> {
+fn note(one: &CoreOperation, clock: Clock) -> Option<String> {
     let operation = &one.operation;
     if one.is_bounded() {
         return None;
     }
     Some(match (operation.outcome, operation.ended) {
         (Outcome::Ok, Some(ended)) => {
-            let at = in_ms(ended.time_ns, 3);
+            let at = clock.moment(ended.time_ns);
             format!("completed at {at}: does not matter to the contradiction")
         }
         (Outcome::Fail, _) => "failed: must never take effect".to_owned(),

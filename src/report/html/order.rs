@@ -1,22 +1,23 @@
 //! The longest order that works: its last steps, where each takes effect, and the model's states.
 
-use checkers::CoreOperation;
 use checkers::certificates::{LongestOrder, Placed};
+use checkers::{CoreOperation, abridged};
 use histories::{Operation, Outcome};
 use maud::{Markup, html};
 
-use super::facts::{Facts, details, shorten, who};
+use super::facts::Facts;
 use super::frame::{RIGHT, Strips, WIDTH, axis_height, time_axis};
-use super::lanes::core_axis;
-use super::scale::{CHARACTER_PX, Px, TimeAxis};
+use super::lanes::{core_axis, core_class, room};
+use super::scale::{Px, TimeAxis};
 use crate::judge::words::describe_operation;
 
 /// How many of the last steps are drawn.
 const STEPS_MAX: usize = 12;
 const ROW: f64 = 26.0;
-/// The widths of the operations' names on the left, and of the states on the right.
-const NAMES: f64 = 270.0;
-const STATES: f64 = 250.0;
+/// The limits for the operations' names on the left and the states on the right, and the width of a digit.
+const NAME_CHARACTERS_MAX: usize = 54;
+const STATE_CHARACTERS_MAX: usize = 44;
+const DIGIT_PX: f64 = 8.0;
 
 /// The picture of the order's end, and what it shows.
 pub(super) fn section(facts: &Facts, order: &LongestOrder) -> Markup {
@@ -29,7 +30,17 @@ pub(super) fn section(facts: &Facts, order: &LongestOrder) -> Markup {
         operation: it.clone(),
         weakened: it.ended > order.stuck.ended,
     }));
-    let axis = core_axis(&rows, NAMES..WIDTH - STATES - RIGHT);
+    let names = Vec::from_iter(rows.iter().map(|it| name(facts, &it.operation)));
+    let states = steps
+        .iter()
+        .map(|it| abridged(&it.state, STATE_CHARACTERS_MAX));
+    let states = Vec::from_iter(states.chain(["✗ does not fit here".to_owned()]));
+    let right = WIDTH - room(states.iter(), DIGIT_PX);
+    let axis = core_axis(
+        &rows,
+        room(names.iter(), DIGIT_PX)..right - RIGHT,
+        facts.clock,
+    );
     let strips = Strips::per_fault(facts, &axis);
     let top = 6.0 + strips.height();
     let plot = top..top + rows.len() as f64 * ROW;
@@ -49,7 +60,15 @@ pub(super) fn section(facts: &Facts, order: &LongestOrder) -> Markup {
                 (strips.shade(&plot))
                 (time_axis(&axis, &plot))
                 (strips.draw(4.0))
-                @for (row, one) in rows.iter().enumerate() { (step(one, steps.get(row), &axis, y(row))) }
+                @for (row, one) in rows.iter().enumerate() {
+                    @let (placed, baseline) = (steps.get(row), Px(y(row) + 4.0));
+                    g.step {
+                        title { (facts.details(&one.operation)) @if let Some(placed) = placed { "\n" (placed.state) } }
+                        a href={ "#op-" (one.operation.invoked.index) } { text x="6" y=(baseline) { (names[row]) } }
+                        (bar(one, placed.is_some(), &axis, y(row)))
+                        text.bad[placed.is_none()] x=(Px(right)) y=(baseline) { (states[row]) }
+                    }
+                }
                 polyline.order points=(Vec::from_iter(line).join(" ")) {}
                 @for (row, x) in points.iter().enumerate() { circle.point cx=(Px(*x)) cy=(Px(y(row))) r="4" {} }
             }
@@ -65,7 +84,7 @@ pub(super) fn section(facts: &Facts, order: &LongestOrder) -> Markup {
 pub(super) fn story(order: &LongestOrder) -> Markup {
     let link = |operation: &Operation| {
         let index = operation.invoked.index;
-        html! { a href={ "#op-" (index) } { "operation " (index) } " (" (shorten(&describe_operation(operation), 60)) ")" }
+        html! { a href={ "#op-" (index) } { "operation " (index) } " (" (describe_operation(operation)) ")" }
     };
     html! {
         "No order gets past " (link(&order.stuck)) ". "
@@ -100,30 +119,27 @@ fn points(hidden: &[Placed], steps: &[Placed], stuck: &Operation, axis: &TimeAxi
     steps.iter().enumerate().map(point).collect()
 }
 
-/// Draws an operation, with its state if it is placed.
-fn step(one: &CoreOperation, placed: Option<&Placed>, axis: &TimeAxis, y: f64) -> Markup {
-    let operation = &one.operation;
-    let begin = axis.x(operation.invoked.time_ns);
-    let ended = operation.ended.filter(|_| one.is_bounded());
-    let end = ended.map_or(axis.plot.end, |it| axis.x(it.time_ns).max(begin + 3.0));
-    let class = match (placed, one.is_bounded(), operation.outcome) {
-        (None, ..) => "bar culprit",
-        (_, true, _) => "bar ok",
-        (_, false, Outcome::Ok) => "bar fading-ok",
-        (_, false, _) => "bar fading-info",
-    };
-    let fitted = |text: &str, width: f64| shorten(text, (width / CHARACTER_PX) as usize);
-    let state = placed.map_or("✗ does not fit here", |it| &it.state);
-    html! {
-        g.step {
-            title { (details(operation)) "\n" (state) }
-            a href={ "#op-" (operation.invoked.index) } {
-                text x="6" y=(Px(y + 4.0)) {
-                    (fitted(&format!("{}: {}, {}", operation.invoked.index, describe_operation(operation), who(operation)), NAMES))
-                }
-            }
-            rect class=(class) x=(Px(begin)) y=(Px(y - 6.0)) width=(Px(end - begin)) height="12" {}
-            text.bad[placed.is_none()] x=(Px(WIDTH - STATES)) y=(Px(y + 4.0)) { (fitted(state, STATES)) }
-        }
+/// Names an operation, with its process if there is room.
+fn name(facts: &Facts, operation: &Operation) -> String {
+    let what = format!(
+        "{}: {}",
+        operation.invoked.index,
+        describe_operation(operation)
+    );
+    match format!("{what}, {}", facts.who(operation)) {
+        whole if whole.chars().count() <= NAME_CHARACTERS_MAX => whole,
+        _ => abridged(&what, NAME_CHARACTERS_MAX),
     }
+}
+
+fn bar(one: &CoreOperation, is_placed: bool, axis: &TimeAxis, y: f64) -> Markup {
+    let begin = axis.x(one.operation.invoked.time_ns);
+    let ended = one.operation.ended.filter(|_| one.is_bounded());
+    let end = ended.map_or(axis.plot.end, |it| axis.x(it.time_ns).max(begin + 3.0));
+    let class = if is_placed {
+        core_class(one, false)
+    } else {
+        "bar culprit"
+    };
+    html! { rect class=(class) x=(Px(begin)) y=(Px(y - 6.0)) width=(Px(end - begin)) height="12" {} }
 }

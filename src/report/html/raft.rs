@@ -8,7 +8,7 @@ use checkers::raft::{Cited, Frame, NodeState, Role, Violation};
 use checkers::results::Check;
 use maud::{Markup, html};
 
-use super::{badge, document, tables};
+use super::{Recipe, badge, document, explorer, issue, tables};
 use crate::judge::checks::raft::{Rulings, located};
 use crate::terminal::shortened;
 use crate::units::precise_seconds;
@@ -21,27 +21,49 @@ const LOG_LEFT: usize = 300;
 const HEADER_HEIGHT: usize = 22;
 
 /// Returns the page of a trace that was checked without a run.
-pub(crate) fn page(title: &str, check: &Check, rulings: &Rulings) -> String {
+pub(crate) fn page(title: &str, check: &Check, rulings: &Rulings, recipe: &Recipe) -> String {
     let body = html! {
-        h1 { (title) " " (badge(check.verdict.as_str())) }
-        @if let Some(first) = rulings.blamed.first() {
-            div #cause .warning.reason {
-                strong { (first.text) }
-                ol.story { @for cited in &first.evidence { li { span.muted { (moment(cited)) } " " span { (located(cited)) } } } }
-                (rulings.gravity(first))
+        main.exact {
+            h1 { (title) " " (badge(check.verdict.as_str())) }
+            @if let Some(first) = rulings.blamed.first() {
+                div #cause .warning.reason {
+                    strong { (first.text) }
+                    ol.story { @for cited in &first.evidence { li { span.muted { (moment(cited)) } " " span { (quote(cited)) } } } }
+                    p { (rulings.gravity(first)) }
+                }
+                (issue::markup(&[evidence(first) + &rulings.gravity(first), issue::of_check(check)], recipe))
+                (section(first))
             }
-            (section(first))
+            h2 { "Checks" }
+            table.checks { tbody { (tables::check_row(check)) } }
         }
-        h2 { "Checks" }
-        table.checks { tbody { (tables::check_row(check)) } }
+        (explorer::code())
     };
     document(&format!("{} – {title}", check.verdict), &html! {}, &body)
 }
 
+/// Returns a broken rule as text, with the events that prove it and those that led up to it.
+pub(super) fn evidence(violation: &Violation) -> String {
+    let line = |cited: &Cited| {
+        format!(
+            "  {}\n",
+            format!("{}  {}", moment(cited), quote(cited)).trim_start()
+        )
+    };
+    let proof = String::from_iter(violation.evidence.iter().map(line));
+    let last = String::from_iter(violation.frames.iter().map(|it| line(&it.event)));
+    format!(
+        "{}:\n{proof}The last events until then:\n{last}",
+        violation.text
+    )
+}
+
+fn quote(cited: &Cited) -> String {
+    format!("{} ({}:{})", located(cited), cited.file, cited.line)
+}
+
 fn moment(cited: &Cited) -> String {
-    cited
-        .time_ns
-        .map_or_else(|| format!("line {}", cited.line), precise_seconds)
+    cited.time_ns.map(precise_seconds).unwrap_or_default()
 }
 
 pub(super) fn section(violation: &Violation) -> Markup {
@@ -51,12 +73,11 @@ pub(super) fn section(violation: &Violation) -> Markup {
         nodes.insert(&frame.state.node, &frame.state);
         let cited = violation.evidence.iter().find(|cited| (&cited.file, cited.line) == (&frame.event.file, frame.event.line));
         html! {
-            label.cited[cited.is_some()] title={ (frame.event.file) ":" (frame.event.line) } {
+            label.cited[cited.is_some()] {
                 input type="radio" name="raft-step" checked[number + 1 == violation.frames.len()];
-                span.muted { (moment(&frame.event)) } " " span { (located(cited.unwrap_or(&frame.event))) }
+                span.muted { (moment(&frame.event)) } " " span { (quote(cited.unwrap_or(&frame.event))) }
             }
-            svg height=(height) viewBox={ "0 0 " (LOG_LEFT + CELL_WIDTH * COLUMNS_MAX + 8) " " (height) } preserveAspectRatio="xMinYMin"
-                role="img" aria-label="the logs after this event" { (figure(&nodes, &columns, frame)) }
+            svg height=(height) width=(left(columns.len()) + 8) role="img" aria-label="the logs after this event" { (figure(&nodes, &columns, frame)) }
         }
     });
     html! {
@@ -153,12 +174,8 @@ fn log(state: &NodeState, columns: &[u64]) -> Markup {
         ("commit", state.commit),
         ("applied", state.applied),
     ];
-    let numbers = Vec::from_iter(
-        numbers
-            .iter()
-            .filter(|(_, index)| *index > 0)
-            .map(|(name, index)| format!("{name} {index}")),
-    );
+    let known = numbers.iter().filter(|(_, index)| *index > 0);
+    let numbers = Vec::from_iter(known.map(|(name, index)| format!("{name} {index}")));
     html! {
         text.node.leads[state.role == Role::Leader] x=(ARROW_WIDTH) y="13" { (shortened(&state.node, 14)) ": " (state.role) ", term " (state.term) }
         text.numbers x=(ARROW_WIDTH) y="28" { (numbers.join(", ")) }

@@ -3,6 +3,8 @@
 use std::fmt;
 use std::ops::Range;
 
+use crate::report::clock::Clock;
+
 /// How wide a compressed stretch of time is drawn, in pixels.
 const BREAK_PX: f64 = 66.0;
 /// The maximum number of compressed intervals per axis.
@@ -25,21 +27,9 @@ impl fmt::Display for Px {
     }
 }
 
-const NS_PER_MS: u64 = 1_000_000;
-
-/// Formats a time in milliseconds, rounded to `decimals` places.
-pub(super) fn in_ms(time_ns: u64, decimals: u32) -> String {
-    let digits = 10_u128.pow(decimals);
-    let scaled = (u128::from(time_ns) * digits + u128::from(NS_PER_MS / 2)) / u128::from(NS_PER_MS);
-    match decimals as usize {
-        0 => scaled.to_string(),
-        width => format!("{}.{:0width$}", scaled / digits, scaled % digits),
-    }
-}
-
 /// Returns how many decimals of a millisecond show every multiple of the step.
 fn decimals(step_ns: u64) -> u32 {
-    NS_PER_MS.ilog10().saturating_sub(step_ns.max(1).ilog10())
+    6_u32.saturating_sub(step_ns.max(1).ilog10())
 }
 
 /// Formats a duration: `850 µs`, `12.5 ms`, `3.20 s`, `4.5 min`, `2.0 h`.
@@ -75,6 +65,7 @@ pub(super) struct Break {
 pub(super) struct TimeAxis {
     /// The whole width; moments beyond the axis are at its edges.
     pub plot: Range<f64>,
+    pub clock: Clock,
     /// Timestamps and their x coordinates, both ascending. Never empty.
     knots: Vec<(u64, f64)>,
     /// Which knots begin a compressed stretch.
@@ -88,6 +79,7 @@ impl TimeAxis {
         let knots = vec![(time_ns.start, plot.start), (end_ns, plot.end)];
         TimeAxis {
             plot,
+            clock: Clock::Microseconds,
             knots,
             broken: Vec::new(),
         }
@@ -121,6 +113,7 @@ impl TimeAxis {
             let knots = place(&moments, &distances, &broken, &inner);
             let axis = TimeAxis {
                 plot: plot.clone(),
+                clock: Clock::Microseconds,
                 knots,
                 broken,
             };
@@ -238,10 +231,10 @@ impl TimeAxis {
             let decimals = decimals(step(part));
             let mut any = false;
             for time_ns in round_moments(part) {
-                any |= push(self.x(time_ns), in_ms(time_ns, decimals));
+                any |= push(self.x(time_ns), self.clock.rounded(time_ns, decimals));
             }
             if !any {
-                push(part[0].1, in_ms(part[0].0, 3));
+                push(part[0].1, self.clock.at(part[0].0));
             }
             begin = end + 1;
         }

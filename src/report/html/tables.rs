@@ -1,22 +1,23 @@
 //! The page's tables: checks, the counterexample's operations, faults, leaders.
 
 use checkers::results::{Anomaly, Check, Counterexample, Report};
-use histories::{FaultSpan, Point, Value};
+use histories::{EventType, FaultSpan, History, Point, Value};
 use maud::{Markup, html};
 
-use super::facts::{Facts, describe, outcome_name, readable, shorten};
-use super::scale::in_ms;
-use super::{badge, cycle};
+use super::facts::{Facts, describe, readable};
+use super::{badge, cut_if_huge, cycle};
 use crate::judge::coverage::KindCoverage;
 use crate::judge::words::describe_in;
 use crate::notes::versions::VersionSpan;
 use crate::notice::UnavailableFault;
-use crate::report::proof::{charge, is_suspect};
+use crate::report::clock::{Clock, in_ms};
+use crate::report::proof::{charge, is_suspect, where_whole};
+use crate::terminal::shortened;
 
 /// Longer values are folded away.
 const SHOWN_CHARACTERS_MAX: usize = 160;
 /// The maximum number of rows per table.
-const ROWS_MAX: usize = 500;
+pub(super) const ROWS_MAX: usize = 500;
 
 /// How many cycles are drawn for a check.
 const CYCLES_MAX: usize = 5;
@@ -26,14 +27,11 @@ pub(super) fn checks(facts: &Facts, report: &Report, shown: Option<&Anomaly>) ->
     html! {
         section.wide {
             h2 { "Checks" }
-            table.checks {
-                thead { tr { th { "check" } th { "verdict" } th { "reason" } } }
-                tbody { @for check in &report.checks { (check_row(check)) } }
-            }
+            (table("checks", &html! { th { "check" } th { "verdict" } th { "reason" } }, &report.checks, check_row))
             @if report.checks.is_empty() { p.muted { "Nothing was checked." } }
             @for check in &report.checks {
                 @if let Some(found) = check.findings.as_ref().filter(|one| !one.anomalies.is_empty()) {
-                    (anomalies(check.name, &found.anomalies))
+                    (anomalies(check.name, &found.anomalies, facts.clock))
                     @let others = found.anomalies.iter().filter(|it| it.is_violation && Some(*it) != shown);
                     @for figure in others.filter_map(|it| cycle::figure(facts, it)).take(CYCLES_MAX) { (figure) }
                 }
@@ -43,27 +41,34 @@ pub(super) fn checks(facts: &Facts, report: &Report, shown: Option<&Anomaly>) ->
 }
 
 /// Renders a check's anomalies with links to their operations.
-fn anomalies(check: &str, found: &[Anomaly]) -> Markup {
+fn anomalies(check: &str, found: &[Anomaly], clock: Clock) -> Markup {
+    let heads = html! { th { "kind" } th { "what" } th { "operations" } th.number { "at (" (clock.unit()) ")" } };
     html! {
         h3 { "What the check " (check) " found" }
-        table {
-            thead {
-                tr { th { "kind" } th { "what" } th { "operations" } th.number { "at (ms)" } }
+        (table("", &heads, found, |anomaly| html! {
+            tr.bad-row[anomaly.is_violation] {
+                td { (anomaly.kind) }
+                td { (anomaly.text) }
+                td { @for one in &anomaly.operations { div { (link(one.index, one.end_index)) } } }
+                td.number { @for one in &anomaly.operations { div { (clock.at(one.invoked_ns)) } } }
             }
-            tbody {
-                @for anomaly in found.iter().take(ROWS_MAX) {
-                    tr.bad-row[anomaly.is_violation] {
-                        td { (anomaly.kind) }
-                        td { (anomaly.text) }
-                        td { @for one in &anomaly.operations {
-                            div { a href={ "#op-" (one.index) } { (one.index) } @if let Some(end) = one.end_index { "–" (end) } } } }
-                        td.number { @for one in &anomaly.operations {
-                            div { (in_ms(one.invoked_ns, 3)) } } }
-                    }
-                }
-            }
-        }
+        }))
     }
+}
+
+/// Renders a table with a row for each of the first items, and says if there are more.
+fn table<T>(class: &str, heads: &Markup, items: &[T], row: impl Fn(&T) -> Markup) -> Markup {
+    html! {
+        table class=(class) {
+            thead { tr { (heads) } }
+            tbody { @for item in items.iter().take(ROWS_MAX) { (row(item)) } }
+        }
+        (left_out(items.len()))
+    }
+}
+
+fn link(index: u64, end_index: Option<u64>) -> Markup {
+    html! { a href={ "#op-" (index) } { (index) } @if let Some(end) = end_index { "–" (end) } }
 }
 
 pub(super) fn check_row(check: &Check) -> Markup {
@@ -80,6 +85,7 @@ pub(super) fn check_row(check: &Check) -> Markup {
                 }
                 @if !check.details.is_empty() {
                     ul { @for line in check.details.iter().take(ROWS_MAX) { li.lines { (line) } } }
+                    (left_out(check.details.len()))
                 }
             }
         }
@@ -87,13 +93,15 @@ pub(super) fn check_row(check: &Check) -> Markup {
 }
 
 /// The operations of the counterexample with full precision.
-pub(super) fn core(found: &Counterexample) -> Markup {
+pub(super) fn core(history: &History, found: &Counterexample, clock: Clock) -> Markup {
+    let at =
+        |point: Option<Point>| point.map_or("–".to_owned(), |it| clock.rounded(it.time_ns, 6));
     html! {
         table {
             thead {
                 tr {
                     th { "index" } th { "operation" } th { "process" } th { "node" }
-                    th.number { "invoked at (ms)" } th.number { "completed at (ms)" }
+                    th.number { "invoked at (" (clock.unit()) ")" } th.number { "completed at (" (clock.unit()) ")" }
                     th { "outcome" }
                 }
             }
@@ -101,16 +109,16 @@ pub(super) fn core(found: &Counterexample) -> Markup {
                 @for (i, one) in found.core.iter().enumerate() {
                     @let operation = &one.operation;
                     tr.bad-row[is_suspect(found, i)] {
-                        td { a href={ "#op-" (operation.invoked.index) } { (operation.invoked.index) }
-                            @if let Some(ended) = operation.ended { "–" (ended.index) } }
-                        td { code { (describe_in(found, operation, describe)) } }
-                        td { (operation.process) }
+                        td { (link(operation.invoked.index, operation.ended.map(|it| it.index))) }
+                        td.words { code { (describe_in(found, operation, |it| describe(it, cut_if_huge))) }
+                            @if let Some(note) = where_whole(history, operation, cut_if_huge) { div.muted { (note) } } }
+                        td { (history.events.client(operation.process)) }
                         td { (operation.node.as_deref().unwrap_or("–"))
                             @if !operation.path.is_empty() {
                                 div.muted { "tried " (operation.path.join(", ")) } } }
                         td.number { (at(Some(operation.invoked))) }
                         td.number { (at(operation.ended)) }
-                        td { (outcome_name(operation.outcome))
+                        td { (EventType::from(operation.outcome).name())
                             @if one.weakened { ", its end does not matter" }
                             @if is_suspect(found, i) { ", " (charge(&found.other_suspects)) }
                             @if let Some(error) = &operation.error { div.muted { (error) } } }
@@ -163,19 +171,11 @@ pub(super) fn faults(facts: &Facts) -> Markup {
     if facts.faults.is_empty() {
         return html! { p.muted { "No faults were injected." } };
     }
-    html! {
-        table {
-            thead {
-                tr {
-                    th { "id" } th { "kind" } th { "targets" } th { "parameters" }
-                    th.number { "from (ms)" } th.number { "to (ms)" } th { "evidence" }
-                    th { "took effect" }
-                }
-            }
-            tbody { @for fault in facts.faults.iter().take(ROWS_MAX) { (fault_row(fault)) } }
-        }
-        (left_out(facts.faults.len()))
-    }
+    let heads = html! {
+        th { "id" } th { "kind" } th { "targets" } th { "parameters" }
+        th.number { "from (ms)" } th.number { "to (ms)" } th { "evidence" } th { "took effect" }
+    };
+    table("", &heads, &facts.faults, fault_row)
 }
 
 fn fault_row(fault: &FaultSpan) -> Markup {
@@ -215,24 +215,16 @@ fn fault_row(fault: &FaultSpan) -> Markup {
 
 /// Which version each node ran when.
 pub(super) fn versions(spans: &[VersionSpan]) -> Markup {
-    html! {
-        table.narrow {
-            thead {
-                tr { th { "node" } th { "ran" } th.number { "from (ms)" } th.number { "to (ms)" } }
-            }
-            tbody {
-                @for span in spans.iter().take(ROWS_MAX) {
-                    tr {
-                        td { (span.node) }
-                        td { (span.version) }
-                        td.number { (span.from_ms) }
-                        td.number { @match span.to_ms { Some(to) => (to), None => "the end" } }
-                    }
-                }
+    let heads =
+        html! { th { "node" } th { "ran" } th.number { "from (ms)" } th.number { "to (ms)" } };
+    table("narrow", &heads, spans, |span| {
+        html! {
+            tr {
+                td { (span.node) } td { (span.version) } td.number { (span.from_ms) }
+                td.number { @match span.to_ms { Some(to) => (to), None => "the end" } }
             }
         }
-        (left_out(spans.len()))
-    }
+    })
 }
 
 /// Renders the leader changes and node exits.
@@ -241,35 +233,21 @@ pub(super) fn leaders(facts: &Facts) -> Markup {
         @if facts.leaders.is_empty() {
             p.muted { "No leader was recorded." }
         } @else {
-            table.narrow {
-                thead { tr { th.number { "from (ms)" } th { (facts.leader_title) } th.number { "term" } } }
-                tbody {
-                    @for leader in facts.leaders.iter().take(ROWS_MAX) {
-                        tr {
-                            td.number { (in_ms(leader.at_ns, 3)) }
-                            td { (leader.node.as_deref().unwrap_or("none known")) }
-                            td.number { @if let Some(term) = leader.term { (term) } }
-                        }
-                    }
+            @let heads = html! { th.number { "from (ms)" } th { (facts.leader_title) } th.number { "term" } };
+            (table("narrow", &heads, &facts.leaders, |leader| html! {
+                tr {
+                    td.number { (in_ms(leader.at_ns, 3)) }
+                    td { (leader.node.as_deref().unwrap_or("none known")) }
+                    td.number { @if let Some(term) = leader.term { (term) } }
                 }
-            }
-            (left_out(facts.leaders.len()))
+            }))
         }
         @if !facts.exits.is_empty() {
             h3 { "Node exits" }
-            table.narrow {
-                thead { tr { th.number { "at (ms)" } th { "node" } th { "details" } } }
-                tbody {
-                    @for exit in facts.exits.iter().take(ROWS_MAX) {
-                        tr {
-                            td.number { (in_ms(exit.at_ns, 3)) }
-                            td { (exit.node) }
-                            td.lines { (exit.details) }
-                        }
-                    }
-                }
-            }
-            (left_out(facts.exits.len()))
+            @let heads = html! { th.number { "at (ms)" } th { "node" } th { "details" } };
+            (table("narrow", &heads, &facts.exits, |exit| html! {
+                tr { td.number { (in_ms(exit.at_ns, 3)) } td { (exit.node) } td.lines { (exit.details) } }
+            }))
         }
     }
 }
@@ -297,7 +275,7 @@ fn value(value: &Value) -> Markup {
             code { (text) }
         } @else {
             details {
-                summary { code { (shorten(&text, SHOWN_CHARACTERS_MAX)) } }
+                summary { code { (shortened(&text, SHOWN_CHARACTERS_MAX)) } }
                 code { (text) }
             }
         }

@@ -114,6 +114,7 @@ fn render(plan: &Plan, history: &History, report: &Report, title: &str, command:
         report,
         violations: &Violations::find(history, report, None, 0),
         command,
+        recipe: &Recipe::of_plan(plan),
         checked_in_ms: Some(12),
         plan: Some(plan),
         folder: None,
@@ -322,6 +323,7 @@ fn all_input_text_is_escaped() {
             by_writes: StaleRead {
                 index: 0,
                 process: 0,
+                client: EVIL.to_owned(),
                 node: Some(EVIL.to_owned()),
                 writes: 1,
                 behind_ns: Some(1),
@@ -443,7 +445,7 @@ fn a_large_counterexample_is_drawn_up_to_the_culprit() {
     assert!(page.contains("40 of the 200 operations are drawn"));
     assert_eq!(page.matches("class=\"lane\"").count(), 40);
     assert_eq!(page.matches("✗ cannot be placed").count(), 1);
-    assert_eq!(page.matches("<code>write k1 ").count(), 200);
+    assert_eq!(page.matches(" on key k1</code>").count(), 200);
 }
 
 #[test]

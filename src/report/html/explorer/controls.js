@@ -1,4 +1,4 @@
-// What mouse, keys and links do, and the first view.
+// What mouse, keys and links do. Each changes the address, and the page shows what that holds.
 
 let isDrawing = false;
 
@@ -11,70 +11,98 @@ function redraw() {
   });
 }
 
-function view(from, to) {
-  const span = Math.min(Math.max(to - from, columns.unit_ns / 100), END);
-  state.from = Math.min(Math.max(from, 0), END - span);
-  state.to = state.from + span;
-  showView();
-  redraw();
+// Makes the controls, tables and plots agree with a view.
+function show(view) {
+  const [from, to] = [view.from * UNIT || 0, view.to * UNIT || END].map(clamp);
+  Object.assign(state, from < to ? { from, to } : { from: START, to: END });
+  Object.assign(state, { view, violation: violations[view.violation - 1], selected: view.op && byEvent(Number(view.op)) });
+  for (const control of document.querySelectorAll('#explorer [name]')) {
+    const value = view[control.name] ?? '';
+    if (control.type === 'checkbox') control.checked = Boolean(value);
+    else if (control.value !== value) control.value = value;
+  }
+  violations.forEach((it, at) => ($('#violations').children[at].ariaPressed = it === state.violation));
+  violations.forEach((it, at) => ($('#violation').children[at].hidden = it !== state.violation));
+  for (const part of [showRange, showSelected, showOperations, showLogs, redraw]) part();
 }
 
+// The fields whose change ends the paging of each table.
+const RESETS = { row: ['from', 'op', ...FILTERS], line: ['from', 'search', 'file'] };
+let lastGesture, delayed;
+
+// Changes the view and its address. For the Back button, the changes of one gesture count as one.
+function go(changes, gesture) {
+  const resets = Object.keys(RESETS).filter((field) => RESETS[field].some((it) => it in changes));
+  const address = addressOf({ from: 0, ...state.view, ...Object.fromEntries(resets.map((it) => [it, ''])), ...changes });
+  const replace = () => history.replaceState('seen', '', address);
+  clearTimeout(delayed);
+  if (!gesture || gesture !== lastGesture) history.pushState('seen', '', address);
+  // Browsers refuse to change the address as often as a wheel turns or a key repeats.
+  else if (gesture === 'held') delayed = setTimeout(replace, 150);
+  else replace();
+  lastGesture = gesture;
+  show(viewAt(address));
+}
+
+// Shows the view of the address. A link that was not followed before also scrolls to it.
+function arrive() {
+  clearTimeout(delayed);
+  lastGesture = undefined;
+  show(viewAt(location.hash));
+  // The plots must have their height before the page scrolls.
+  drawPlots();
+  if (history.state || !/^#op-|=/.test(location.hash)) return;
+  history.replaceState('seen', '');
+  if (location.hash.startsWith('#op-')) $('#selected').scrollIntoView({ block: 'center' });
+  else if (!document.activeElement.closest('#explorer')) $('#explorer').scrollIntoView();
+}
+
+// The functions from here on return changes of the view.
+const UNFILTERED = Object.fromEntries(FILTERS.map((it) => [it, '']));
+
 function zoom(factor, centre) {
-  centre ??= state.selected && isVisible(state.selected) ? state.selected.to : (state.from + state.to) / 2;
-  view(centre - (centre - state.from) * factor, centre + (state.to - centre) * factor);
+  centre ??= state.selected && isVisible(state.selected) ? Math.min(state.selected.to, state.to) : (state.from + state.to) / 2;
+  return range(centre - (centre - state.from) * factor, centre + (state.to - centre) * factor);
 }
 
 function move(share) {
   const step = (state.to - state.from) * share;
-  view(state.from + step, state.to + step);
+  return range(state.from + step, state.to + step);
 }
 
-const viewAround = (from, to, margin) => view(from - margin, to + margin);
-
-function select(operation) {
+function selecting(operation) {
   if (!operation) return;
-  state.selected = operation;
-  if (state.listed[selectedPosition()] !== operation) {
-    for (const name of FILTERS) $(`#filter-${name}`).value = name === 'key' ? operation.key : '';
-    $('#filter-writes').checked = false;
-  }
-  if (!isVisible(operation)) viewAround(operation.from, operation.from, (state.to - state.from) / 2);
-  applyFilters();
-  showSelected();
-  redraw();
+  return {
+    ...(filter()(operation) ? {} : UNFILTERED),
+    ...(isVisible(operation) ? {} : range(operation.from, operation.from, (state.to - state.from) / 2)),
+    ...(violations[operation.violation] && { violation: operation.violation + 1 }),
+    op: operation.index,
+  };
 }
 
-// Shows a violation with its key's history. One without operations opens on the time in which it came about.
-function showViolation(number) {
-  const violation = violations.at(number % violations.length);
-  state.violation = violation;
-  violations.forEach((it, at) => ($('#violations').children[at].ariaPressed = it === violation));
-  violations.forEach((it, at) => ($('#violation').children[at].hidden = it !== violation));
-  const [from, to] = violation?.story ?? data.onset;
-  viewAround(from, to, violation?.story ? (to - from) / 8 : 1e6);
-  showLogs();
-  const shown = violation?.suspects[0] ?? violation?.operations.at(-1);
-  for (const name of FILTERS) $(`#filter-${name}`).value = name === 'key' ? (shown?.key ?? '') : '';
-  select(shown);
+// Selects the neighbour of the selected operation. If that is out of sight, it starts in the visible range.
+function stepOperation(step) {
+  const { selected } = state;
+  const listed = operations.filter(filter());
+  const isNext = selected && isVisible(selected) ? (it) => step * (it.index - selected.index) > 0 : isVisible;
+  return selecting(step > 0 ? listed.find(isNext) : listed.findLast(isNext));
 }
 
-function viewOperations() {
-  const times = state.violation.operations.flatMap((it) => (it.outcome === 'ok' ? [it.from, it.to] : [it.from]));
-  const [from, to] = [Math.min(...times), Math.max(...times)];
-  if (times.length) viewAround(from, to, (to - from) / 2);
-}
+const toViolation = (number) => ({ ...UNFILTERED, ...viewOfViolation(number) });
 
 function stepViolation(step) {
-  if (data.focus !== null) showViolation(violations.indexOf(state.violation) + step);
+  const [count, current] = [violations.length || 1, violations.indexOf(state.violation)];
+  if (data.focus !== null) return toViolation(current < 0 ? 0 : (current + step + count) % count);
 }
 
-function followLink() {
-  const operation = byIndex(Number(/^#op-(\d+)$/.exec(location.hash)?.[1]));
-  if (!operation) return;
-  select(operation);
-  viewAround(operation.from, operation.to, 4 * (operation.to - operation.from));
-  $('#selected').scrollIntoView({ block: 'center' });
+function closer() {
+  const own = (state.violation ?? violations[0]).operations;
+  const times = own.flatMap((it) => (it.outcome === 'ok' ? [it.from, it.to] : [it.from]));
+  const [from, to] = [Math.min(...times), Math.max(...times)];
+  if (times.length) return range(from, to, (to - from) / 2);
 }
+
+const attempt = (changes, gesture) => changes && go(changes, gesture);
 
 function listenTo(plot) {
   const { canvas } = plot;
@@ -93,15 +121,15 @@ function listenTo(plot) {
   };
   canvas.onpointercancel = release;
   canvas.onpointerup = (event) => {
-    if (plot.dragged) view(plot.dragged.from, plot.dragged.to);
-    else select(operationAt(plot, event.offsetX, event.offsetY));
+    const { dragged } = plot;
+    attempt(dragged ? range(dragged.from, dragged.to) : selecting(operationAt(plot, event.offsetX, event.offsetY)));
     release();
   };
   canvas.onwheel = (event) => {
     // Until a plot has the focus, the wheel scrolls the page.
     if (document.activeElement !== canvas && !event.ctrlKey) return;
     event.preventDefault();
-    zoom(1.3 ** Math.sign(event.deltaY), plot.pen.time(event.offsetX));
+    go(zoom(1.3 ** Math.sign(event.deltaY), plot.pen.time(event.offsetX)), 'held');
   };
 }
 
@@ -109,13 +137,13 @@ const KEYS = {
   '+': () => zoom(0.5),
   '=': () => zoom(0.5),
   '-': () => zoom(2),
-  0: () => view(0, END),
+  0: () => range(START, END),
   ArrowLeft: () => move(-0.25),
   ArrowRight: () => move(0.25),
   n: () => stepViolation(1),
   p: () => stepViolation(-1),
-  j: () => select(state.listed[selectedPosition() + (state.selected ? 1 : 0)]),
-  k: () => select(state.listed[selectedPosition() - 1]),
+  j: () => stepOperation(1),
+  k: () => stepOperation(-1),
 };
 
 function onKey(event) {
@@ -123,7 +151,7 @@ function onKey(event) {
   const isTaken = event.target.matches(event.key.startsWith('Arrow') ? `${fields}, .scroll, [type=radio]` : fields);
   if (isTaken || event.ctrlKey || event.metaKey || event.altKey || !KEYS[event.key]) return;
   event.preventDefault();
-  KEYS[event.key]();
+  attempt(KEYS[event.key](), event.repeat && 'held');
 }
 
 async function copyIssue() {
@@ -142,45 +170,37 @@ const BUTTONS = {
   'zoom-out': KEYS['-'],
   'zoom-all': KEYS[0],
   jump: () => stepViolation(0),
-  closer: viewOperations,
-  'log-earlier': () => showLogs(state.firstLine - LOG_ROWS),
-  'log-later': () => showLogs(state.firstLine + LOG_ROWS),
-  earlier: () => showOperations(state.first - ROWS),
-  later: () => showOperations(state.first + ROWS),
-  copy: copyIssue,
+  closer,
 };
 
 function start() {
   $('#explorer').hidden = false;
-  for (const name of FILTERS) {
-    $(`#filter-${name}`).append(new Option('all', ''));
-    for (const value of distinct(name)) $(`#filter-${name}`).append(new Option(value, value));
+  const choices = { node: distinct('node'), outcome: OUTCOMES, file: (data.logs?.files ?? []).map(([name]) => name) };
+  for (const [name, values] of Object.entries(choices)) {
+    const options = [...values].filter(Boolean).sort().map((it) => new Option(it, it));
+    $(`select[name=${name}]`)?.append(new Option('all', ''), ...options);
   }
-  $('#operations .controls').onchange = applyFilters;
-  const files = (data.logs?.files ?? []).map(([name]) => name).sort();
-  $('#log-file').append(new Option('all', ''), ...files.map((name) => new Option(name)));
-  $('#logs .controls').oninput = () => showLogs();
+  $('#explorer').onsubmit = (event) => event.preventDefault();
+  $('#explorer').oninput = ({ target: { name, type, value, checked } }) =>
+    go({ [name]: type === 'checkbox' ? checked : value }, type === 'search' && name);
   $('#final').hidden = !data.ending;
   violations.forEach((it, at) => {
-    $('#violations').append(element('button', it.key ?? at + 1, { onclick: () => showViolation(at) }));
+    $('#violations').append(element('button', it.key ?? at + 1, { onclick: () => go(toViolation(at)) }));
   });
-  for (const [id, act] of Object.entries(BUTTONS)) $(`#${id}`)?.addEventListener('click', act);
+  for (const [id, changes] of Object.entries(BUTTONS)) $(`#${id}`)?.addEventListener('click', () => attempt(changes()));
   if (data.gap) {
     const [from, to] = data.gap;
-    const show = element('button', 'Show', { onclick: () => viewAround(from, to, (to - from) / 2) });
-    $('#gap').append(`The longest time without an acknowledgement is ${duration(to - from)}, from ${duration(from)} on. `, show);
+    const onclick = () => go({ ...UNFILTERED, search: '', file: '', op: '', ...range(from, to) });
+    $('#gap').append(`The longest time without an acknowledgement is ${duration(to - from)}, from ${moment(from)} on. `);
+    $('#gap').append(element('button', 'Show', { onclick }));
   }
   plots.forEach(listenTo);
   addEventListener('keydown', onKey);
-  addEventListener('hashchange', followLink);
+  addEventListener('popstate', arrive);
   addEventListener('resize', redraw);
   for (const medium of ['print', '(prefers-color-scheme: dark)']) matchMedia(medium).onchange = drawPlots;
-  view(0, END);
-  if (data.focus === null) showLogs();
-  else showViolation(0);
-  if (!state.selected) showOperations();
-  drawPlots();
-  followLink();
+  arrive();
 }
 
-start();
+if ($('#copy')) Object.assign($('#copy'), { hidden: false, onclick: copyIssue });
+if (data) start();

@@ -1,175 +1,141 @@
-//! The script's operation data: individual operations in columns, and an overall summary.
+//! The script's operation data: individual operations in rows, and an overall summary.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashSet};
 
-use checkers::Latency;
-use histories::{Operation, Outcome, Value};
-use serde::Serialize;
+use checkers::{Latency, abridged};
+use histories::{Operation, Outcome, Point, Value};
+use indexmap::IndexSet;
 use serde_json::{Value as Json, json};
 
 use super::{text, us};
-use crate::judge::words::describe_operation;
+use crate::judge::values::{is_read, is_refused};
+use crate::judge::words::describe_with;
 use crate::report::html::facts::{Facts, plain};
+use crate::report::html::{Page, VALUE_CHARACTERS_MAX};
+use crate::report::proof::where_whole;
+use crate::terminal::harmless;
 
-/// A longer history is cut to this many operations around the violation.
+/// The page has at most this many operations around two times, with this much text.
 const OPERATIONS_MAX: usize = 100_000;
-/// The descriptions of all operations share this many characters.
-const CHARACTERS: usize = 1_800_000;
-/// The number of operations on the violated key that get a long description.
-const LONG_DESCRIPTIONS_MAX: usize = 2_000;
-const LONG_DESCRIPTION_CHARACTERS: usize = 200;
+const BYTES_MAX: usize = 4_000_000;
+/// Besides, it has this many on the keys in violation.
+const OF_KEYS_MAX: usize = 2_000;
+/// Of the two times in focus, the first gets this many operations for each one at the second.
+const GAP_DIVISOR: usize = 8;
+/// A value of this length is whole, however long the history is.
+const WHOLE_CHARACTERS: usize = 500;
 const BUCKETS: u64 = 600;
 
-/// Operations in invocation order. `index` and `from` are delta-encoded.
-#[derive(Default, Serialize)]
-pub(super) struct Columns {
-    total: usize,
-    /// The time range in which all operations are included, in microseconds.
-    complete: [f64; 2],
-    /// The unit of `from` and `took`. Histories without times count events in nanoseconds.
-    unit_ns: u64,
-    index: Vec<u64>,
-    from: Vec<u64>,
-    took: Vec<Option<u64>>,
-    process: Vec<u64>,
-    outcome: String,
-    text: Vec<String>,
-    /// These three are positions in `names`.
-    key: Vec<usize>,
-    node: Vec<usize>,
-    detail: Vec<usize>,
-    names: Vec<String>,
-    #[serde(skip)]
-    positions: HashMap<String, usize>,
+/// Returns the `rows` of the operations that the page has, the `names` to which they refer, and the
+/// stretches in which operations are `missing`.
+pub(super) fn rows(
+    page: &Page<'_>,
+    facts: &Facts,
+    focus_ns: [u64; 2],
+    marked: &HashSet<u64>,
+) -> Json {
+    let all = &facts.operations;
+    let [centre, gap] = focus_ns.map(|at_ns| all.partition_point(|it| it.invoked.time_ns < at_ns));
+    let mut nearest = Vec::from_iter(0..all.len());
+    nearest.sort_by_key(|at| at.abs_diff(centre).min(at.abs_diff(gap) * GAP_DIVISOR));
+    let usual = (BYTES_MAX / all.len().max(1)).clamp(WHOLE_CHARACTERS, VALUE_CHARACTERS_MAX);
+    let is_marked = |at: &&usize| marked.contains(&all[**at].invoked.index);
+    let described = |at: &usize| {
+        let limit = if is_marked(&at) {
+            VALUE_CHARACTERS_MAX
+        } else {
+            usual
+        };
+        let cut = |value: &str| abridged(value, limit);
+        let note = where_whole(page.history, &all[*at], cut);
+        (*at, (describe_with(&all[*at], cut), note))
+    };
+    let mut bytes = 0;
+    let around = nearest.iter().take(OPERATIONS_MAX).map(described);
+    let mut shown = BTreeMap::from_iter(around.take_while(|(at, (text, _))| {
+        bytes += text.len() + all[*at].key.as_ref().map_or(0, |it| key_name(it).len());
+        bytes <= BYTES_MAX
+    }));
+    let mut far = nearest.split_off(shown.len());
+    let keys = HashSet::<_>::from_iter(page.violations.found.iter().flat_map(|it| &it.key));
+    let is_of_keys = |at: &&usize| all[**at].key.as_ref().is_some_and(|it| keys.contains(it));
+    let of_keys = far.iter().filter(is_of_keys).take(OF_KEYS_MAX);
+    shown.extend(of_keys.chain(far.iter().filter(is_marked)).map(described));
+
+    far.sort_unstable();
+    let stretches = far.chunk_by(|at, next| at + 1 == *next);
+    let missing = Json::from_iter(stretches.filter_map(|stretch| {
+        let count = stretch.iter().filter(|at| !shown.contains_key(at)).count();
+        let (first, last) = (all[stretch[0]].invoked, &all[*stretch.last()?]);
+        let last = last.ended.unwrap_or(last.invoked);
+        let [from, to] = [first, last].map(|it| us(it.time_ns));
+        (count > 0).then(|| json!({ "from": from, "to": to, "first": first.index, "last": last.index, "count": count }))
+    }));
+    let (mut names, mut before) = (IndexSet::new(), [0; 2]);
+    let rows = Json::from_iter(shown.into_iter().map(|(at, (words, note))| {
+        row(facts, &all[at], &words, note, &mut before, |name| {
+            names.insert_full(name).0
+        })
+    }));
+    json!({ "rows": rows, "names": Vec::from_iter(names), "missing": missing })
 }
 
-impl Columns {
-    pub(crate) fn new(
-        facts: &Facts,
-        focus_ns: u64,
-        key: Option<&Value>,
-        marked: &HashSet<u64>,
-    ) -> Self {
-        let all = &facts.operations;
-        let focus = all.partition_point(|it| it.invoked.time_ns < focus_ns);
-        let end = (focus + OPERATIONS_MAX / 4)
-            .max(OPERATIONS_MAX)
-            .min(all.len());
-        let window = end.saturating_sub(OPERATIONS_MAX)..end;
-        let time_ns = |at: usize| all.get(at).map_or(facts.end_ns, |it| it.invoked.time_ns);
-        let mut columns = Columns {
-            total: all.len(),
-            complete: [
-                if window.start == 0 {
-                    0.0
-                } else {
-                    us(time_ns(window.start))
-                },
-                us(time_ns(end)),
-            ],
-            unit_ns: if facts.end_ns / 1_000 < all.len() as u64 {
-                1
-            } else {
-                1_000
-            },
-            ..Columns::default()
-        };
-        columns.name("");
-        let characters = (CHARACTERS / window.len().max(1)).min(LONG_DESCRIPTION_CHARACTERS);
-        let (mut before, mut long_count) = ((0, 0), 0);
-        for (at, operation) in all.iter().enumerate() {
-            let is_of_key = key.is_some()
-                && operation.key.as_ref() == key
-                && long_count < LONG_DESCRIPTIONS_MAX;
-            long_count += usize::from(is_of_key);
-            if is_of_key || marked.contains(&operation.invoked.index) {
-                columns.push(operation, LONG_DESCRIPTION_CHARACTERS, &mut before);
-            } else if window.contains(&at) {
-                columns.push(operation, characters, &mut before);
-            }
-        }
-        columns
-    }
+/// Returns an operation as the script's `decode` reads it. Its index and time count from those of
+/// the row `before`, and those of its completion from its own. `name` numbers the texts that recur.
+fn row(
+    facts: &Facts,
+    operation: &Operation,
+    words: &str,
+    note: Option<String>,
+    before: &mut [u64; 2],
+    mut name: impl FnMut(String) -> usize,
+) -> Json {
+    let place = |it: Point| [it.index, facts.clock.ticks(it.time_ns)];
+    let since = |from: [u64; 2], to: [u64; 2]| [0, 1].map(|at| to[at].saturating_sub(from[at]));
+    let own = place(operation.invoked);
+    let begin = since(std::mem::replace(before, own), own);
+    let end = operation.ended.map(|it| since(own, place(it)));
+    let steps = operation.input.as_list().filter(|_| &*operation.f == "txn");
+    let of_steps = (steps.into_iter().flatten()).filter_map(|it| it.as_list()?.get(1));
+    let keys = operation.key.iter().chain(of_steps);
+    let keys = Vec::from_iter(keys.map(|key| name(key_name(key))));
+    let tried =
+        (!operation.path.is_empty()).then(|| format!("tried {}", operation.path.join(", ")));
+    let detail = [
+        operation.error.as_deref(),
+        tried.as_deref(),
+        note.as_deref(),
+    ];
+    // A run's client goes on as a new process after each unknown outcome.
+    let lane = (facts.clients).map_or(operation.process, |count| operation.process % count);
+    let names = [
+        &facts.names.client(operation.process),
+        &lane.to_string(),
+        operation.node.as_deref().unwrap_or(""),
+        &Vec::from_iter(detail.into_iter().flatten()).join("; "),
+    ];
+    let names = names.map(|it| name(text(it, 2 * WHOLE_CHARACTERS)));
+    let writes = u8::from(!is_read(operation) && !is_refused(operation));
+    let outcome = operation.outcome as u8;
+    json!([begin, end, outcome, writes, harmless(words), keys, names])
+}
 
-    fn push(&mut self, operation: &Operation, characters: usize, before: &mut (u64, u64)) {
-        // Rounded, as in the rest of the page.
-        let unit_ns = self.unit_ns;
-        let in_units = |time_ns: u64| time_ns.saturating_add(unit_ns / 2) / unit_ns;
-        let (index, from) = (operation.invoked.index, in_units(operation.invoked.time_ns));
-        self.index.push(index.saturating_sub(before.0));
-        self.from.push(from.saturating_sub(before.1));
-        *before = (index, from);
-        self.took.push(
-            operation
-                .ended
-                .map(|it| in_units(it.time_ns).saturating_sub(from)),
-        );
-        self.process.push(operation.process);
-        self.outcome
-            .push(['0', '1', '2'][operation.outcome as usize]);
-        // Numbers are short, and useless when cut.
-        let has_text = [&operation.input, &operation.output].iter().any(|it| {
-            it.as_list()
-                .and_then(<[Value]>::last)
-                .unwrap_or(it)
-                .as_int()
-                .is_none()
-                && !matches!(it, Value::Nil | Value::Bool(_))
-        });
-        self.text.push(text(
-            &describe_operation(operation),
-            if has_text {
-                characters
-            } else {
-                characters.max(32)
-            },
-        ));
-        let tried =
-            (!operation.path.is_empty()).then(|| format!("tried {}", operation.path.join(", ")));
-        let detail: Vec<&str> = operation
-            .error
-            .as_deref()
-            .into_iter()
-            .chain(tried.as_deref())
-            .collect();
-        let key = operation
-            .key
-            .as_ref()
-            .map(|key| text(&plain(key), 80))
-            .unwrap_or_default();
-        let [key, node, detail] = [
-            &key,
-            operation.node.as_deref().unwrap_or(""),
-            &detail.join("; "),
-        ]
-        .map(|name| self.name(name));
-        self.key.push(key);
-        self.node.push(node);
-        self.detail.push(detail);
-    }
-
-    fn name(&mut self, name: &str) -> usize {
-        self.positions.get(name).copied().unwrap_or_else(|| {
-            self.positions.insert(name.to_owned(), self.names.len());
-            self.names.push(text(name, 300));
-            self.names.len() - 1
-        })
-    }
+/// Returns what the script calls a key. No two keys have the same name.
+pub(super) fn key_name(key: &Value) -> String {
+    text(&plain(key), VALUE_CHARACTERS_MAX)
 }
 
 /// Divides the run into equal buckets: `[ok, fail, info, final reads, median latency, highest latency]`.
 pub(super) fn overview(facts: &Facts) -> Json {
-    let bucket_ns = facts.end_ns / BUCKETS + 1;
+    let bucket_ns = facts.end_ns.saturating_sub(facts.start_ns) / BUCKETS + 1;
     let mut buckets = vec![([0_u64; 4], Vec::new()); BUCKETS as usize];
     for (place, operation) in facts.operations.iter().enumerate() {
         let end_ns = operation.ended.unwrap_or(operation.invoked).time_ns;
-        let (counts, latencies) = &mut buckets[(end_ns / bucket_ns).min(BUCKETS - 1) as usize];
+        let number = end_ns.saturating_sub(facts.start_ns) / bucket_ns;
+        let (counts, latencies) = &mut buckets[number.min(BUCKETS - 1) as usize];
         let is_final = place >= facts.before_final_reads;
-        counts[if is_final {
-            3
-        } else {
-            operation.outcome as usize
-        }] += 1;
+        let outcome = operation.outcome as usize;
+        counts[if is_final { 3 } else { outcome }] += 1;
         latencies.extend(
             (operation.outcome == Outcome::Ok)
                 .then(|| end_ns.saturating_sub(operation.invoked.time_ns)),
@@ -199,7 +165,7 @@ pub(super) fn ending(facts: &Facts) -> Option<Json> {
 }
 
 /// Returns the longest time without an acknowledgement while the workload ran.
-pub(super) fn longest_gap(facts: &Facts) -> Option<[f64; 2]> {
+pub(super) fn longest_gap(facts: &Facts) -> Option<[u64; 2]> {
     let workload = &facts.operations[..facts.before_final_reads];
     let acknowledged = workload
         .iter()
@@ -211,5 +177,5 @@ pub(super) fn longest_gap(facts: &Facts) -> Option<[f64; 2]> {
     times
         .windows(2)
         .max_by_key(|pair| pair[1] - pair[0])
-        .map(|pair| [us(pair[0]), us(pair[1])])
+        .map(|pair| [pair[0], pair[1]])
 }

@@ -1,9 +1,11 @@
 // Two canvases of tracks over one shared range of time. A track has a label, a height and `draw`.
 
-const LEFT = 112;
+// The labels on the left grow with the names of clients and nodes, up to a third of the window.
+const longestName = [...known.process, ...distinct('node')].reduce((most, it) => Math.max(most, it.length), 0);
+const LEFT = Math.max(112, Math.min(64 + 7.7 * longestName, innerWidth / 3));
 const LANES_MAX = 64;
-const clients = distinct('client');
-const kinds = [...new Set(data.faults.map((fault) => fault.kind))];
+const clients = [...distinct('lane')].sort((a, b) => a - b);
+const kinds = [...new Set(data?.faults.map((fault) => fault.kind))];
 const plots = [
   { canvas: $('#cluster'), tracks: clusterTracks },
   { canvas: $('#clients'), tracks: clientTracks },
@@ -43,6 +45,12 @@ class Pen {
     this.context.fillRect(x, y, width, height);
   }
 
+  // Writes text that stays legible on top of data.
+  label(colour, text, x, y) {
+    this.box('panel', x - 2, y - 7, this.context.measureText(text).width + 4, 13);
+    this.text(colour, text, x, y);
+  }
+
   // Writes as much of a text as fits.
   text(colour, text, x, y, room = this.width - x) {
     if (room < 24) return;
@@ -58,9 +66,17 @@ class Pen {
     this.box(colour, x, y, Math.max(width - 1, 1), height);
     if (label) this.text(ink, label, x + 4, y + height / 2 + 1, width - 8);
   }
+
+  // A value is written whole or not at all, since its start may be that of another.
+  operation(colour, operation, y) {
+    const { from, to, text } = operation;
+    const room = this.x(to) - this.x(from) - 8;
+    const fits = room > 3 * text.length && this.context.measureText(text).width <= room;
+    this.bar(colour, operation, y, 15, fits ? text : text.split(' ', 1)[0]);
+  }
 }
 
-const colourOf = (operation) => (state.violation?.suspects.includes(operation) ? 'bad' : operation.kind);
+const colourOf = (operation) => (operation.wrong ? 'bad' : operation.kind);
 
 // The colours of a node's state, and of its name.
 const ROLES = {
@@ -72,8 +88,6 @@ const ROLES = {
   down: ['fault', 'on-fault'],
   paused: ['fault', 'on-fault'],
 };
-
-const isVisible = ({ from, to }) => from <= state.to && to >= state.from;
 
 function drawPlots() {
   for (const plot of plots) {
@@ -87,6 +101,7 @@ function drawPlots() {
       plot.pen.text('text', track.label, 6, track.y + Math.min(track.height, 22) / 2, LEFT - 8);
       track.draw(plot.pen, track.y);
     }
+    for (const track of plot.drawn) track.drawOver?.(plot.pen, track.y);
     if (plot.dragged) {
       plot.pen.context.globalAlpha = 0.25;
       plot.pen.bar('ok', plot.dragged, 0, height);
@@ -95,15 +110,15 @@ function drawPlots() {
 }
 
 function drawAxis(pen, height) {
-  const least = pen.time(LEFT + 100) - state.from;
-  if (!(least > 0)) return;
+  const least = Math.max(pen.time(LEFT + 30 + 8 * figure(state.to).length) - state.from, 0.001);
+  if (pen.width <= LEFT) return;
   const power = 10 ** Math.floor(Math.log10(least));
   const step = power * [1, 2, 5, 10].find((factor) => factor * power >= least);
   const digits = Math.max(0, 6 - Math.floor(Math.log10(step)));
   for (let tick = 0; tick * step <= state.to - state.from; tick++) {
     const time = (Math.ceil(state.from / step) + tick) * step;
     pen.box('grid', pen.x(time), 0, 1, height + 16);
-    pen.text('muted', `${(time / 1e6).toFixed(digits)} s`, pen.x(time) + 3, height + 12);
+    pen.text('muted', isTimed ? `${(time / 1e6).toFixed(digits)} s` : moment(time), pen.x(time) + 3, height + 12);
   }
 }
 
@@ -113,21 +128,28 @@ function clusterTracks() {
   const shown = data.nodes.filter(({ name }, at) => at < 32 || core.some((it) => it.node === name));
   const nodes = shown.map((node) => nodeTrack(node, faults));
   const lanes = shown.flatMap(({ group }, at) => {
-    const above = group && group !== shown[at - 1]?.group ? [groupTrack(group)] : [];
+    const above = group && group !== shown[at - 1]?.group ? [headingTrack(`group ${group}`)] : [];
     return [...above, nodes[at]];
   });
-  if (lanes.length > nodes.length && kinds.length) lanes.push(groupTrack());
-  return [...core.map((it) => coreTrack(it, nodes)), ...lanes, ...kinds.map(faultTrack)];
+  const grouped = lanes.length > nodes.length && kinds.length ? [headingTrack('faults')] : [];
+  const more = (count, what) => (count > 0 ? [headingTrack(`${count} ${what} not drawn`)] : []);
+  return [
+    ...more(state.violation?.operations.length - core.length, 'earlier operations of the violation are'),
+    ...core.map((it) => coreTrack(it, nodes)),
+    ...lanes,
+    ...more(data.nodes.length - shown.length, 'more nodes are'),
+    ...grouped,
+    ...kinds.map(faultTrack),
+  ];
 }
 
-// The heading of a group's lanes, or of the faults below the last group.
-function groupTrack(group) {
+function headingTrack(text) {
   return {
     label: '',
     height: 26,
     draw(pen, y) {
       pen.box('axis', 0, y + 4, pen.width, 1);
-      pen.text('muted', group ? `group ${group}` : 'faults', 6, y + 16);
+      pen.text('muted', text, 6, y + 16);
     },
   };
 }
@@ -155,10 +177,12 @@ function coreTrack(operation, nodes) {
     label: `process ${operation.process}`,
     height: 30,
     operations: [operation],
-    draw(pen, y) {
+    drawOver(pen, y) {
       const last = pen.width - pen.context.measureText(label).width - 4;
       const x = Math.max(LEFT, Math.min(pen.x(operation.from), last));
-      pen.text(isVisible(operation) ? colour : 'muted', label, x, y + 8);
+      pen.label(isVisible(operation) ? colour : 'muted', label, x, y + 8);
+    },
+    draw(pen, y) {
       pen.bar(colour, operation, y + 16, 9);
       if (!node || operation.to < state.from || operation.to > state.to) return;
       pen.box(colour, pen.x(operation.to) - 1, y + 16, 1, node.y - y - 16);
@@ -200,16 +224,22 @@ function clientTracks() {
   const visible = operations.filter(isVisible);
   const lanes = clients.slice(0, LANES_MAX).map(() => []);
   const laneOf = new Map(clients.map((client, at) => [client, lanes[at % LANES_MAX]]));
-  for (const operation of visible) laneOf.get(operation.client).push(operation);
+  for (const operation of visible) laneOf.get(operation.lane).push(operation);
   const buckets = summarise(visible);
   const gap = { from: data.gap?.[0], to: data.gap?.[1] };
-  return [
+  const missing = table.missing.filter(isVisible);
+  const timed = [
     { label: 'per second', height: 110, draw: (pen, y) => drawRates(pen, y, buckets) },
     { label: 'latency', height: 110, draw: (pen, y) => drawLatencies(pen, y, buckets) },
     { label: 'longest gap', height: 24, draw: (pen, y) => pen.bar('grid', gap, y + 2, 17, 'nothing acknowledged', 'text') },
+  ];
+  const drawMissing = (pen, y) => missing.forEach((it) => pen.bar('final', it, y + 2, 17, `${it.count} operations are not on this page`));
+  return [
+    ...(isTimed ? timed : []),
     ...(data.ending ? [{ label: 'ending', height: 24, draw: drawEnding }] : []),
     ...kinds.map(faultTrack),
-    ...lanes.filter((lane) => lane.length).map(laneTrack),
+    ...(missing.length ? [{ label: 'left out', height: 24, draw: drawMissing }] : []),
+    ...lanes.filter((lane) => lane.length).map((lane) => laneTrack(lane, missing)),
   ];
 }
 
@@ -220,10 +250,10 @@ function drawEnding(pen, y) {
 
 // Buckets of the visible time: from single operations where the page has all, else from the overview.
 function summarise(visible) {
-  if (state.from < columns.complete[0] || state.to > columns.complete[1] || visible.length > 20000) {
-    const width = END / data.overview.length;
+  if (table.missing.some(isVisible) || visible.length > 20000) {
+    const width = (END - START) / data.overview.length;
     const bucket = ([ok, fail, info, final, median, highest], at) =>
-      ({ from: at * width, to: (at + 1) * width, ok, fail, info, final, median, highest });
+      ({ from: START + at * width, to: START + (at + 1) * width, ok, fail, info, final, median, highest });
     return data.overview.map(bucket).filter(isVisible);
   }
   const length = Math.min(Math.max(visible.length >> 3, 20), 200);
@@ -272,31 +302,32 @@ function drawLatencies(pen, y, buckets) {
   }
   for (let power = low; power <= high; power++) {
     pen.box('axis', LEFT, place(10 ** power), pen.width, 0.5);
-    pen.text('text', duration(10 ** power), LEFT + 4, place(10 ** power) - 7);
+    pen.label('text', duration(10 ** power), LEFT + 4, place(10 ** power) - 7);
   }
 }
 
 // The operations of one client. It goes on as a new process after each unknown outcome.
-function laneTrack(lane) {
-  const isMarked = (it) => it === state.selected || state.violation?.notes.has(it.index);
+function laneTrack(lane, missing) {
+  const isMarked = (it) => it === state.selected || it.note;
   const processes = new Set([...lane.filter(isMarked), ...lane].map((it) => it.process));
   return {
     label: `process ${[...processes].slice(0, 8).join(', ')}`,
     height: 20,
     operations: lane,
     draw(pen, y) {
+      for (const stretch of missing) pen.bar('grid', stretch, y + 2, 15);
       // Of operations closer than two pixels, one of each outcome is drawn.
       const free = { ok: 0, fail: 0, info: 0, final: 0 };
       for (const operation of lane) {
         const end = pen.x(operation.to);
         if (end < free[operation.kind]) continue;
         free[operation.kind] = end + 2;
-        pen.bar(operation.kind, operation, y + 2, 15, operation.text);
+        pen.operation(operation.kind, operation, y + 2);
       }
       for (const it of lane.filter(isMarked)) {
         const x = pen.x(it.from);
         pen.box('text', x - 2, y, Math.max(pen.x(it.to) - x - 1, 1) + 4, 19);
-        pen.bar(colourOf(it), it, y + 2, 15, it.text);
+        pen.operation(colourOf(it), it, y + 2);
       }
     },
   };

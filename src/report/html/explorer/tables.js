@@ -1,8 +1,14 @@
 // The tables and sentences. Data only ever becomes text nodes.
 
-const ROWS = 60;
-const LOG_ROWS = 300;
-const FILTERS = ['key', 'process', 'node', 'outcome'];
+const OPERATIONS = { section: '#operations', prefix: '', field: 'row', size: 60 };
+const LOGS = { section: '#logs', prefix: 'log-', field: 'line', size: 300 };
+const FILTERS = ['key', 'process', 'operation', 'node', 'outcome', 'writes'];
+const SUGGESTIONS_MAX = 50;
+// A line without a time, or from after the history, counts as of its end.
+const timeOfLine = (at) => clamp(at ?? END);
+const lines = (data?.logs?.lines ?? []).map(([at, file, number, text]) => {
+  return { at, from: timeOfLine(at), to: timeOfLine(at), file, number, text };
+});
 
 function element(name, content, properties) {
   const made = Object.assign(document.createElement(name), properties);
@@ -11,100 +17,131 @@ function element(name, content, properties) {
 }
 
 const row = (cells, className) => element('tr', cells.map((it) => element('td', it)), { className });
+const remark = (content) => element('tr', element('td', content, { colSpan: 10 }), { className: 'missing' });
+const tint = (it) => (it.wrong ? 'bad-row' : it.note ? 'marked' : '');
 
-// Fills a table, and scrolls it, not the page, to its first row of this class.
-function fill(section, rows, className) {
+// Fills a table with a page of the items in the visible range. Unless the view has a `field` that
+// says where it begins, the page is around the item `anchor`. `others` has further rows, with their times.
+function showPage({ section, prefix, field, size }, items, anchor, rowOf, others) {
+  const listed = items.filter(isVisible);
+  const wanted = Number(state.view[field] ?? listed.indexOf(anchor) - (2 * size) / 3) || 0;
+  const first = Math.max(Math.min(Math.floor(wanted), listed.length - size), 0);
+  const shown = listed.slice(first, first + size);
+  const [earlier, later] = [items.filter((it) => it.to < state.from), items.filter((it) => it.from > state.to)];
+  const [from, to] = [listed[first - 1]?.from ?? 0, listed[first + size]?.from ?? END];
+  const rows = [
+    ...others.filter(([it]) => isVisible(it) && it.from <= to && it.to >= from),
+    ...shown.map((it) => [it, rowOf(it, first)]),
+  ].sort(([a], [b]) => a.from - b.from);
   const box = $(`${section} .scroll`);
-  box.querySelector('tbody').replaceChildren(...rows);
-  box.scrollTop = (box.querySelector(className)?.offsetTop ?? 0) - (2 * box.clientHeight) / 3;
+  box.querySelector('tbody').replaceChildren(...rows.map(([, it]) => it));
+  // Only the table scrolls, not the page.
+  box.scrollTop = (rows.find(([it]) => it === anchor)?.[1].offsetTop ?? 0) - (2 * box.clientHeight) / 3;
+  const outside = earlier.length || later.length ? `; ${earlier.length} before the visible range, ${later.length} after it` : '';
+  $(`#${prefix}count`).value = `${shown.length ? `${first + 1} to ${first + shown.length} of ${listed.length}` : 'none'}${outside}`;
+  // Beyond the first or last page, the range moves on.
+  const moved = (next) => next.length && range(next[0].from, next.at(-1).from, TICK);
+  for (const [name, changes] of [
+    ['earlier', first > 0 ? { [field]: Math.max(first - size, 0) } : moved(earlier.slice(-size))],
+    ['later', first + size < listed.length ? { [field]: first + size } : moved(later.slice(0, size))],
+  ]) {
+    Object.assign($(`#${prefix}${name}`), { disabled: !changes, onclick: () => go(changes) });
+  }
 }
 
-const range = (first, shown, all) => `${first + Math.min(shown.length, 1)} to ${first + shown.length} of ${all.length}`;
-
-const tint = (operation) => (state.violation.suspects.includes(operation) ? 'bad-row' : 'marked');
-
-const isWrite = ({ text, outcome }) => outcome !== 'fail' && !/^(read|get)\b| → false$/.test(text);
-
-function applyFilters() {
-  const chosen = FILTERS.map((name) => [name, $(`#filter-${name}`).value]).filter(([, it]) => it);
-  const onlyWrites = $('#filter-writes').checked;
-  const passes = (it) => chosen.every(([name, value]) => String(it[name]) === value);
-  const isWanted = (it) => !onlyWrites || isWrite(it) || state.violation?.notes.has(it.index);
-  state.listed = operations.filter((it) => passes(it) && isWanted(it));
-  showOperations();
+// Returns the test of the filters. A whole key or process finds only itself, and other text all that contain it.
+function filter() {
+  const { key, process, operation, node, outcome, writes } = state.view;
+  const finds = (name, wanted) => (known[name].has(wanted) ? (it) => it === wanted : (it) => it.includes(wanted));
+  const [isKey, isProcess] = [finds('key', key), finds('process', process)];
+  return (it) =>
+    (!key || it.keys.some(isKey)) &&
+    (!process || isProcess(it.process)) &&
+    (!operation || it.text.includes(operation)) &&
+    (!node || it.node === node) &&
+    (!outcome || it.outcome === outcome) &&
+    (!writes || it.writes);
 }
 
-const selectedPosition = () => search(state.listed, (it) => it.index < state.selected?.index);
-
-function showOperations(first = selectedPosition() - ROWS + 10) {
-  const { listed, selected, violation } = state;
-  state.first = Math.max(Math.min(first, listed.length - ROWS), 0);
-  const shown = listed.slice(state.first, state.first + ROWS);
-  const rows = shown.map((it) => {
-    const note = violation?.notes.get(it.index);
-    const link = element('a', it.index, { href: `#op-${it.index}` });
-    const cells = [link, ms(it.from), it.isOpen ? '?' : ms(it.to), it.process, it.node, it.key];
-    cells.push(element('code', it.text), it.outcome, violation?.order.get(it.index) ?? '');
-    cells.push(note ?? [it.kind === 'final' && 'final read', it.detail].filter(Boolean).join('; '));
-    return row(cells, `${note ? tint(it) : ''} ${it === selected ? 'selected' : ''}`);
-  });
-  fill('#operations', rows, '.selected');
-  const partial = ` (this page has ${operations.length} of the run's ${columns.total} operations)`;
-  $('#count').value = `${range(state.first, shown, listed)}${operations.length < columns.total ? partial : ''}`;
+function showOperations() {
+  for (const [name, values] of Object.entries(known)) {
+    const found = [...values].filter((it) => it.includes(state.view[name] ?? '')).slice(0, SUGGESTIONS_MAX);
+    $(`datalist#${name}`).replaceChildren(...found.map((it) => new Option('', it)));
+  }
+  const rowOf = (it, first) => {
+    const link = element('a', it.index, { href: addressOf({ ...state.view, ...selecting(it), row: first }) });
+    const cells = [link, figure(it.from), it.isOpen ? '?' : figure(it.to), it.process, it.node];
+    cells.push(element('code', [...new Set(it.keys)].join(', ')), element('code', it.text), it.outcome);
+    cells.push(it.after ?? '', [it.note, it.kind === 'final' && 'final read', it.detail].filter(Boolean).join('\n'));
+    return row(cells, `${tint(it)} ${it === state.selected ? 'selected' : ''}`);
+  };
+  const missing = table.missing.map((it) => [it, remark(leftOut(it))]);
+  showPage(OPERATIONS, operations.filter(filter()), state.selected, rowOf, missing);
 }
+
+const leftOut = ({ count, from, to }) =>
+  `${count} operations from ${moment(from)} to ${moment(to)} are not on this page. The history has them.`;
 
 function showSelected() {
-  const it = state.selected;
+  const [it, { op }] = [state.selected, state.view];
+  if (!it) {
+    const stretch = missingAt(Number(op));
+    const why = stretch ? `This page lacks operation ${op}: ${leftOut(stretch)}` : `The history has no operation ${op}.`;
+    return $('#selected').replaceChildren(op ? element('strong', why) : '');
+  }
   // A node has a lane for each Raft group, and nothing tells which of them has the key.
   const lanes = data.nodes.filter((node) => node.name === it.node);
   const role = lanes.length === 1 && lanes[0].roles.findLast(([at]) => at <= it.to);
   const faults = data.faults.filter((fault) => fault.from <= it.to && fault.to >= it.from);
+  const end = it.isOpen ? 'never completed' : isTimed ? `took ${duration(it.to - it.from)}` : `completed at ${moment(it.to)}`;
   const facts = [
-    `${it.text}${it.key && ` on key ${it.key}`}: ${it.outcome}`,
+    `${it.text}${it.keys.length === 1 ? ` on key ${it.keys[0]}` : ''}: ${it.outcome}`,
+    it.note,
     it.detail,
     `process ${it.process}`,
     it.node && `node ${it.node}${role && role[1] !== 'unknown' ? ` (last seen as ${roleName(role)})` : ''}`,
-    `invoked at ${ms(it.from)} ms, ${it.isOpen ? 'never completed' : `took ${duration(it.to - it.from)}`}`,
+    `invoked at ${moment(it.from)}, ${end}`,
     ...faults.map((fault) => `during fault ${fault.label}`),
   ];
   const link = element('a', `Operation ${it.index}`, { href: `#op-${it.index}` });
   $('#selected').replaceChildren(link, `: ${facts.filter(Boolean).join('; ')}.`);
 }
 
-// Shows the log lines that pass the filters, from `first` on or else around the violation.
-function showLogs(first) {
-  if (!data.logs?.lines.length) return;
-  const { files, lines, total } = data.logs;
-  const [wanted, file] = [$('#log-search').value.toLowerCase(), $('#log-file').value];
-  const passes = (line) => (!file || files[line[1]][0] === file) && line[3].toLowerCase().includes(wanted);
-  const found = lines.filter(passes);
-  const focus = state.violation?.story?.[1] ?? data.focus ?? END;
-  const nearest = search(found, ([at]) => at <= focus);
-  state.firstLine = Math.max(Math.min(first ?? nearest - (2 * LOG_ROWS) / 3, found.length - LOG_ROWS), 0);
-  const shown = found.slice(state.firstLine, state.firstLine + LOG_ROWS);
-  const ofLine = (line) => {
-    const [at, place, number, text] = line;
+// Shows the log lines that pass the filters, with the violation's operations between them.
+function showLogs() {
+  if (!lines.length) return;
+  const { files, missing } = data.logs;
+  // The page has spaces where a file has tabs.
+  const wanted = (state.view.search ?? '').trim().replaceAll('\t', '    ').toLowerCase();
+  const isChosen = (file) => !state.view.file || files[file][0] === state.view.file;
+  const found = lines.filter((it) => isChosen(it.file) && (!wanted || it.text.toLowerCase().includes(wanted)));
+  const rowOf = ({ at, file, number, text }) => {
     // Browsers scroll to such a text fragment. They take a hyphen for syntax.
     const fragment = encodeURIComponent(text.trim().toWellFormed?.() ?? '').replaceAll('-', '%2D');
-    const link = element('a', `${files[place][0]}:${number}`, { href: `${files[place][1]}#:~:text=${fragment}` });
-    return [at, row([at / 1000, link, element('code', text)], line === found[nearest - 1] ? 'nearest' : '')];
+    const link = element('a', `${files[file][0]}:${number}`, { href: `${files[file][1]}#:~:text=${fragment}` });
+    return row([at === null ? 'after the run' : at / 1000, link, element('code', text)]);
   };
-  const ofOperation = (it) =>
-    [it.to, row([ms(it.to), `process ${it.process} on ${it.node}`, `${it.text}: ${it.outcome}`], tint(it))];
-  const [from, to] = [found[state.firstLine - 1]?.[0] ?? 0, found[state.firstLine + LOG_ROWS]?.[0] ?? END];
-  const between = wanted ? [] : (state.violation?.operations ?? []).filter((it) => it.to >= from && it.to <= to);
-  const rows = [...shown.map(ofLine), ...between.map(ofOperation)];
+  const ofOperation = (it) => {
+    const who = `process ${it.process}${it.node && ` on ${it.node}`}`;
+    return [{ from: it.to, to: it.to }, row([figure(it.to), who, `${it.text}: ${it.outcome}`], tint(it))];
+  };
+  const ofMissing = ([from, to, file, first, last]) => {
+    const link = element('a', files[file][0], { href: files[file][1] });
+    return [{ from: timeOfLine(from), to: timeOfLine(to) }, remark([`Lines ${first} to ${last} are only in `, link, '.'])];
+  };
+  const others = missing.filter((it) => isChosen(it[2])).map(ofMissing);
+  if (!wanted) others.push(...(state.violation?.operations ?? []).map(ofOperation));
+  const focus = [state.selected?.to, data.focus ?? undefined].find((it) => isVisible({ from: it, to: it }));
   $('#logs').hidden = false;
-  fill('#logs', rows.sort(([a], [b]) => a - b).map(([, it]) => it), '.nearest');
-  const partial = ` (this page has ${lines.length} of the logs' ${total} lines; the files have the others)`;
-  $('#log-count').value = `${range(state.firstLine, shown, found)}${lines.length < total ? partial : ''}`;
+  showPage(LOGS, found, found.findLast((it) => it.from <= focus), rowOf, others);
 }
 
-function showView() {
-  $('#view').value = `${ms(state.from)} to ${ms(state.to)} ms`;
+function showRange() {
+  const [from, to] = [state.from, state.to].map(figure);
+  $('#view').value = isTimed ? `${from} to ${to} ms` : `events ${from} to ${to}`;
   if (!data.capture) return;
-  const [from, to] = [state.from, state.to].map((it) => ((data.capture.zero + it) / 1e6).toFixed(6));
-  const filter = element('code', `frame.time_epoch >= ${from} && frame.time_epoch <= ${to}`);
+  const [start, end] = [state.from, state.to].map((it) => ((data.capture.zero + it) / 1e6).toFixed(6));
+  const filter = element('code', `frame.time_epoch >= ${start} && frame.time_epoch <= ${end}`);
   $('#capture').replaceChildren(`Wireshark's filter for this time in ${data.capture.file}: `, filter);
   $('#capture').hidden = false;
 }

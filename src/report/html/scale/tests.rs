@@ -1,6 +1,7 @@
 //! Tests that coordinates and labels are correct and ordered at every scale.
 
 use super::*;
+use crate::report::clock::in_ms;
 
 const MS: u64 = 1_000_000;
 
