@@ -306,7 +306,12 @@ fn back_reload_and_a_link_show_the_view_that_was_left() {
         browser.go(address);
         assert_eq!(view(&mut browser), *expected, "a link to {address}");
     }
+    browser.eval("document.querySelector('#operations').scrollIntoView()");
+    let scrolled = browser.eval("scrollY");
+    browser.follow("#operations tbody tr:nth-child(2) a");
+    assert_eq!(browser.eval("scrollY"), scrolled);
     let (address, expected) = seen.last().unwrap();
+    browser.back(address);
     browser.reload();
     assert_eq!(view(&mut browser), *expected);
     click(&mut browser, "#logs tbody a");

@@ -45,7 +45,7 @@ function go(changes, gesture) {
 }
 
 // Shows the view of the address. A link that was not followed before also scrolls to it.
-function arrive() {
+function arrive(event) {
   clearTimeout(delayed);
   lastGesture = undefined;
   show(viewAt(location.hash));
@@ -54,7 +54,8 @@ function arrive() {
   if (history.state || !/^#op-|=/.test(location.hash)) return;
   history.replaceState('seen', '');
   if (location.hash.startsWith('#op-')) $('#selected').scrollIntoView({ block: 'center' });
-  else if (!document.activeElement.closest('#explorer')) $('#explorer').scrollIntoView();
+  // The links of the table leave the page where it is.
+  else if (!event) $('#explorer').scrollIntoView();
 }
 
 // The functions from here on return changes of the view.
