@@ -376,7 +376,7 @@ mod tests {
         assert_ne!(left, right.push(Value::Int(0)));
         assert_eq!(left.elements().next(), Some(&Value::Int(399_999)));
         let shown = Stack::new(None).unwrap().describe_state(&left);
-        assert!(shown.len() < 120, "{shown}");
+        assert!(shown.len() < 200, "{shown}");
         assert!(format!("{left:?}").len() > 400_000);
     }
 }

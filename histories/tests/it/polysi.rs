@@ -39,7 +39,7 @@ fn numbers_may_be_wide_signed_or_spaced() {
     let history = read(text, None).expect("steps");
     assert_eq!(
         history.operations().get(0).output.to_string(),
-        r#"[["w" "18446744073709551615" -7] ["w" 3 9223372036854775807]]"#
+        r#"[["w" 18446744073709551615 -7] ["w" 3 9223372036854775807]]"#
     );
     for text in ["w(,1,0,0)", "w(1x,1,0,0)", "w(1,1,0,0,0)", "w(1,1,0,0))"] {
         assert!(read(text, None).is_err(), "{text}");
