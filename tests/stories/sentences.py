@@ -77,9 +77,10 @@ def number(digits):
 
 
 def shows(text, *values):
-    """Compares letters and digits only, since stories write EDN. A long text has lost its middle."""
+    """Compares letters and digits only, since stories write EDN. A long text has lost its middle, a value to a hash."""
     whole = " ".join(value if isinstance(value, str) else json.dumps(value, ensure_ascii=False) for value in values)
-    whole, *parts = (re.sub(r"\W", "", part).replace("null", "nil") for part in [whole, *text.split("…")])
+    kept = re.split("…(?:#[0-9a-f]{6}…)?", text)
+    whole, *parts = (re.sub(r"\W", "", part).replace("null", "nil") for part in [whole, *kept])
     return re.fullmatch(".*".join(parts), whole)
 
 
