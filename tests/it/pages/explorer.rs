@@ -599,3 +599,37 @@ fn a_crash_is_repeated_from_its_moved_folder_and_from_its_issue() {
     drop(mine);
     follow_issue(&issue, theirs.path()).expect(1).says(&[crash]);
 }
+
+#[test]
+fn a_lane_with_too_many_events_marks_where_they_are_cut() {
+    let (folder, mut events) = (store(), Events::default());
+    for at_ms in (0..1_200).chain(1_300..2_500) {
+        events.note(at_ms, "start-partition", "majority".into());
+    }
+    events.call(1_240, "1 n1 ok write 1");
+    events.call(1_250, "2 n1 ok read 2");
+    let (history, report) = (
+        events.write(folder.path(), None),
+        folder.path().join("it.html"),
+    );
+    whitewater(&[
+        "check",
+        text(&history),
+        "--model",
+        "register",
+        "--report",
+        text(&report),
+    ])
+    .expect(1);
+    let page = fs::read_to_string(report).unwrap();
+    let marks = regex::Regex::new(r"(\d+) (earlier|later) events are not on this page").unwrap();
+    let counts = Vec::from_iter(
+        marks
+            .captures_iter(&page)
+            .map(|it| it[1].parse::<u64>().unwrap()),
+    );
+    assert!(
+        counts.len() == 2 && counts[0] + counts[1] == 400,
+        "{counts:?}"
+    );
+}

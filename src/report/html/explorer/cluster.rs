@@ -94,11 +94,19 @@ fn events(scene: &Scene<'_>, steps: &[Step], node: &str) -> Json {
     nearest(scene, steps.collect())
 }
 
-/// Returns events in order of time. If they are too many, those nearest to the violation.
+/// Returns events in order of time. If they are too many, those nearest to the violation, and a mark at each cut.
 fn nearest(scene: &Scene<'_>, mut events: Vec<(u64, String)>) -> Json {
     let violation_ns = scene.time_ns();
     events.sort_by_key(|(at_ns, _)| at_ns.abs_diff(violation_ns));
-    events.truncate(EVENTS_MAX);
+    let cut = events.split_off(EVENTS_MAX.min(events.len()));
+    for (side, is_earlier) in [("earlier", true), ("later", false)] {
+        let alike = cut.iter().filter(|it| (it.0 < violation_ns) == is_earlier);
+        let mark = format!(
+            "{} {side} events are not on this page",
+            alike.clone().count()
+        );
+        events.extend(alike.take(1).map(|(at_ns, _)| (*at_ns, mark.clone())));
+    }
     events.sort_by_key(|(at_ns, _)| *at_ns);
     events
         .iter()
