@@ -117,7 +117,12 @@ impl<'a> View<'a> {
             format!("not counted: {runs} that the campaign's end stopped without a verdict")
         }));
         View {
-            gaps: summary.problems.iter().cloned().filter(is_unsaid).collect(),
+            gaps: summary
+                .problems
+                .iter()
+                .filter(|it| is_unsaid(it))
+                .cloned()
+                .collect(),
             totals: [runs_made(summary), tested(summary)],
             problems: ProblemView::all(summary, place),
             effort: advice::effort(&cells),
@@ -169,7 +174,7 @@ impl<'a> View<'a> {
     fn why(&self, run: &RunSummary) -> String {
         match self.folder_of(run) {
             Some(path) => {
-                (run.why()).replace("RUN-DIR", &basics::shell_word(&path.to_string_lossy()))
+                (run.why()).replace("RUN-DIR", &basics::shell_word(path.to_string_lossy()))
             }
             None => run.why().to_owned(),
         }

@@ -237,7 +237,14 @@ fn an_interrupted_conversion_leaves_no_partial_file() {
     fs::write(&input, write.repeat(50_000)).unwrap();
     let running = Running::start(command(&["convert", text(&input), text(&output)]));
     let files = || fs::read_dir(folder.path()).unwrap().count();
-    eventually("the partial file", || files() > 1);
+    // An empty one may be the trial of whether the output can be written.
+    eventually("the partial file", || {
+        let entries = fs::read_dir(folder.path()).unwrap().flatten();
+        entries
+            .filter(|it| it.metadata().is_ok_and(|it| it.len() > 0))
+            .count()
+            > 1
+    });
     running.signal(Signal::SIGINT);
     running.finish();
     assert_eq!(files(), 1 + usize::from(output.exists()));

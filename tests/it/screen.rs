@@ -75,7 +75,7 @@ fn a_failed_run_and_a_failed_campaign_end_within_a_screen() {
             .find_map(|line| line.strip_prefix(label))
             .unwrap()
     };
-    assert!(fs::exists(after("again:    whitewater replay ")).unwrap());
+    assert!(fs::exists(after("       again: whitewater replay ")).unwrap());
     assert!(
         fs::read_to_string(after("details:  "))
             .unwrap()

@@ -608,6 +608,7 @@ fn a_lane_with_too_many_events_marks_where_they_are_cut() {
     }
     events.call(1_240, "1 n1 ok write 1");
     events.call(1_250, "2 n1 ok read 2");
+    events.call(2_600, "1 n1 ok write 3");
     let (history, report) = (
         events.write(folder.path(), None),
         folder.path().join("it.html"),
