@@ -157,7 +157,7 @@ fn a_tool_is_found_beside_the_binary_or_is_an_error_of_the_set_up() {
             format!("{DEFINITION}commands.move = {{ does = 'transfer', command = {command} }}");
         let store = FlawedStore::new(&definition, &KILL_AND_END.replace("kill", "command"));
         let output = store.campaign_says("", "none", "flawedctl").expect(4);
-        assert!(!output.stdout.contains("transfer-asked"), "{output}");
+        assert!(!output.stdout.contains("transfer-asked ×"), "{output}");
         let tools = store.0.path().join("bin");
         fs::create_dir(&tools).unwrap();
         symlink(

@@ -110,6 +110,9 @@ pub(crate) fn ending(view: &View<'_>, paths: &str) -> String {
     );
     passages.push(Rank::Proof.text(joined(standing::in_brief(view))));
     passages.push(Rank::Proof.entries(view.warnings.iter().map(|line| one_message(line) + "\n")));
+    // They qualify a pass.
+    let notes = view.notes.iter().filter(|_| described.is_empty());
+    passages.push(Rank::Support.entries(notes.map(|it| note_lines(it))));
     let details = format!(
         "details:  {}",
         view.place.folder.join("summary.txt").display()

@@ -237,7 +237,7 @@ fn the_action_posts_a_violation_and_archives_its_run() {
         "## whitewater regress",
         // The bug may first show as a stale read, or as a log position that goes back.
         "## Whitewater: invalid",
-        "| **NEW** |",
+        "### **NEW**",
     ]);
     sh(store.path(), r#"tar tzf "$(sed -n s/^archive=//p output)""#)
         .says(&["campaign.json", "verdict.json"]);

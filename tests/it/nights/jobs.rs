@@ -193,7 +193,7 @@ fn a_rerun_is_compared_with_the_night_before() {
                  {id}={run} GITHUB_RUN_ATTEMPT={attempt} GITHUB_STEP_SUMMARY=s.md; {steps}"
             );
             let output = sh(store.path(), &line).says(&["2 runs made"]);
-            let compared = output.stdout.split("(before: raft-kv v").nth(1);
+            let compared = output.stdout.split("compared with raft-kv v").nth(1);
             assert_eq!(
                 compared.map(|it| it[..1].parse().unwrap()),
                 before,
