@@ -7,6 +7,7 @@ use checkers::Check;
 use maud::{Markup, html};
 
 use crate::plan::format::Plan;
+use crate::plan::secrets::spotting::spot;
 use crate::report::markdown::{escaped, fenced};
 use crate::terminal::harmless;
 
@@ -33,7 +34,9 @@ impl Recipe {
     pub(crate) fn read(&mut self, file: &Path, name: &Path) {
         let is_small = |it: fs::Metadata| it.is_file() && it.len() <= FILES_BYTES_MAX as u64;
         let text = (file.metadata().is_ok_and(is_small)).then(|| fs::read_to_string(file).ok());
-        self.add(name.display().to_string(), text.flatten());
+        // A log has more than the report shows, and a store has the settings of its test.
+        let text = text.flatten().filter(|it| spot("", it).is_empty());
+        self.add(name.display().to_string(), text);
     }
 
     fn add(&mut self, name: String, text: Option<String>) {
@@ -71,7 +74,10 @@ pub(super) fn markup(evidence: &[String], recipe: &Recipe) -> Markup {
             html! { (name) }.into_string(),
             fenced("", text)
         ),
-        None => format!("**Attach {}**, which cannot be pasted here.", escaped(name)),
+        None => format!(
+            "**Attach {}**, without any credentials in it.",
+            escaped(name)
+        ),
     }));
     html! {
         div.controls {

@@ -523,13 +523,39 @@ fn an_issue_has_all_that_it_takes_to_repeat_a_check() {
     );
 }
 
+#[test]
+fn an_issue_pastes_no_file_with_a_credential() {
+    let folder = store();
+    let (log, report) = (
+        folder.path().join("log.jsonl"),
+        folder.path().join("it.html"),
+    );
+    let history = records([
+        ("put", json!("k"), json!("a")),
+        ("get", json!("k"), json!("b")),
+    ]);
+    let history = history.replace("\"op\"", "\"url\":\"https://me:hunter22@db\",\"op\"");
+    fs::write(&log, history).unwrap();
+    whitewater(&[
+        "check",
+        text(&log),
+        "--model",
+        "kv",
+        "--report",
+        text(&report),
+    ])
+    .expect(1);
+    let page = fs::read_to_string(report).unwrap();
+    assert!(page.contains("**Attach log.jsonl**") && !page.contains("hunter22"));
+}
+
 const CRASHING: &str = r#"
 name = "crashing"
 nodes = 1
 workloads = ["register"]
 program.candidates = ["python3"]
 ports.client = 8080
-ready.limit_ms = 60000
+ready = { limit_ms = 60000, recovery_limit_ms = 500 }
 node.args = ["-S", "{here}/server.py", "{node.ip}"]
 client.http.operations.write = { method = "PUT", path = "/{key}", body = "{value}", answers = [{ status = 200, ok = "nil" }] }
 client.http.operations.read = { path = "/{key}", answers = [{ status = 200, ok = "body" }, { status = 404, ok = "nil" }] }
