@@ -189,6 +189,18 @@ fn name_of(run: &RunSummary) -> String {
     }
 }
 
+/// Returns the lines of a text that fit into so many characters, and counts the others.
+fn beginning(text: &str, characters: usize) -> String {
+    let Some((limit, _)) = text.char_indices().nth(characters) else {
+        return text.to_owned();
+    };
+    let (kept, rest) = text.split_at(text[..limit].rfind('\n').map_or(limit, |at| at + 1));
+    format!(
+        "{kept}… {} more",
+        amount(rest.lines().count() as u64, "line")
+    )
+}
+
 /// Counts runs by verdict.
 fn verdicts<'a>(runs: impl Iterator<Item = &'a RunSummary> + Clone) -> String {
     let counts = [Verdict::Valid, Verdict::Unknown, Verdict::Invalid].map(|verdict| {

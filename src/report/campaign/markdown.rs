@@ -5,7 +5,7 @@ use checkers::Verdict;
 use super::mistakes::Mistakes;
 use super::problems::ProblemView;
 use super::text::{LISTED_MAX, more};
-use super::{View, name_of, standing};
+use super::{View, beginning, name_of, standing};
 use crate::report::diagnosis;
 use crate::report::markdown::{escaped, fenced};
 use crate::search::campaign::Status;
@@ -105,10 +105,7 @@ fn bullets<'a>(lines: impl IntoIterator<Item = &'a String>) -> String {
 }
 
 fn quoted(language: &str, text: &str) -> String {
-    fenced(
-        language,
-        &String::from_iter(inert(text).chars().take(QUOTED_CHARS_MAX)),
-    )
+    fenced(language, &beginning(&inert(text), QUOTED_CHARS_MAX))
 }
 
 fn folded(title: &str, body: &str) -> String {

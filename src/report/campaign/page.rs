@@ -7,7 +7,7 @@ use maud::{Markup, PreEscaped, html};
 use super::cells::CellView;
 use super::headline::{Headline, Progress, minute, took};
 use super::problems::ProblemView;
-use super::{View, name_of, standing};
+use super::{View, beginning, name_of, standing};
 use crate::report::diagnosis;
 use crate::report::html::{badge, document, fact, href};
 use crate::search::campaign::cluster_states::{ClusterStates, Growth};
@@ -147,7 +147,7 @@ fn problem(view: &ProblemView<'_>, link: Link<'_>) -> Markup {
                     } }
                 } }
                 @for (title, text) in plan.into_iter().chain(report) {
-                    details { summary { (title) } pre.text { (String::from_iter(text.chars().take(REPORT_CHARS_MAX))) } }
+                    details { summary { (title) } pre.text { (beginning(text, REPORT_CHARS_MAX)) } }
                 }
                 @if let Some(it) = &view.acceptance {
                     details.acceptance { summary { "to accept it" } pre.text { (it.entries) } p { (it.hides) } }
