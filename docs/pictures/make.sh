@@ -51,4 +51,4 @@ shoot runs/*/report.html run 1
 night build-41 build-40 register:stale-read
 night build-42 build-41 register:stale-read set:quorum-minus-one
 fails merge build-42
-shoot merged/report.html night 2
+shoot merged/report.html night 0
