@@ -78,12 +78,15 @@ pub(crate) fn states(
         let won_ns = wins_ns[..wins_ns.partition_point(|it| *it <= at_ns)].last();
         let step = steps[..steps.partition_point(|it| it.at_ns <= at_ns)].last();
         let step = step.filter(|it| has_run_since(it.at_ns) && still_holds(it, poll, won_ns));
-        let (role, term) = match (poll.named, step) {
-            (None, Some(Step { logged, .. })) => (Some(logged.event), logged.term.or(poll.term)),
+        let (role, term) = match step.map(|it| &it.logged) {
+            Some(logged) if poll.named.is_none() || logged.event == Event::Leader => {
+                (Some(logged.event), logged.term.or(poll.term))
+            }
             _ => (poll.named, poll.term),
         };
         match role {
             _ if poll.leads => (at_ns, State::Leader, poll.term),
+            Some(Event::Leader) if step.is_some() => (at_ns, State::Leader, term),
             Some(Event::Candidate) => (at_ns, State::Candidate, term),
             Some(Event::Follower) => (at_ns, State::Follower, term),
             _ if poll.answers => (at_ns, State::NotLeading, term),
@@ -107,6 +110,8 @@ fn still_holds(Step { at_ns, logged }: &Step, poll: &Role, won_ns: Option<&u64>)
     let agrees = match logged.event {
         Event::Candidate => is_alive && poll.follows.is_none() && won_ns < Some(at_ns),
         Event::Follower => poll.follows.is_some(),
+        // Until the next poll tells.
+        Event::Leader => poll.at_ns < *at_ns && won_ns <= Some(at_ns),
         _ => false,
     };
     agrees && logged.term.is_none_or(|term| Some(term) >= poll.term)
@@ -143,6 +148,11 @@ mod tests {
             (
                 "says :term 5 :follows :n2; logs :follower :term 5; says :term 5",
                 "NotLeading 5, Follower 5, NotLeading 5",
+            ),
+            // Its log tells of its victory before a poll can.
+            (
+                "says :role :candidate :term 5; logs :leader :term 5; says :role :follower :term 6",
+                "Candidate 5, Leader 5, Follower 6",
             ),
             // It refuses to answer while it knows no leader.
             (
