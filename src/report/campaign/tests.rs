@@ -446,7 +446,7 @@ fn the_link_and_the_command_of_a_problem_fit_its_story_and_its_folder() {
 
 #[test]
 fn a_long_report_is_cut_between_lines_and_says_so() {
-    let text = Some("whitewater docs raft-trace\n".repeat(1_000));
+    let text = Some("whitewater replay some-run\n".repeat(1_000));
     let summary = ended(
         "",
         [RunSummary {
@@ -455,11 +455,8 @@ fn a_long_report_is_cut_between_lines_and_says_so() {
         }],
     );
     for shown in &for_people(&summary)[1..] {
-        let (kept, rest) = shown.split_once("raft-trace … ").unwrap();
+        let (kept, rest) = shown.split_once("some-run … ").unwrap();
         let left_out: usize = rest.split_once(" lines more").unwrap().0.parse().unwrap();
-        assert_eq!(
-            kept.matches("docs ").count() - kept.matches("docs mistakes").count() + left_out,
-            1_000
-        );
+        assert_eq!(kept.matches("replay ").count() + left_out, 1_000);
     }
 }
