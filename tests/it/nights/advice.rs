@@ -80,7 +80,7 @@ fn a_campaign_that_an_option_limits_asks_to_drop_that() {
         return;
     }
     let (_lock, store) = (cluster_lock(), store());
-    let line = "whitewater campaign --runs 1 --run-time 2s --rate 200 --seed 1";
+    let line = "whitewater campaign --runs 1 --run-time 8s --rate 200 --seed 1";
     let first = Results::of(store.path(), &format!("{line} --faults none"), "1");
     assert_eq!(first.options("Run it without"), "--faults");
     let second = Results::of(store.path(), line, "2");
@@ -95,7 +95,7 @@ fn what_kept_runs_from_a_verdict_or_from_their_faults_is_named() {
         return;
     }
     let (_lock, store) = (cluster_lock(), store());
-    let line = "whitewater campaign --runs 3 --jobs 3 --run-time 3s --rate 100 --nodes 3 --scenarios none \
+    let line = "whitewater campaign --runs 3 --jobs 3 --run-time 9s --rate 100 --nodes 3 --scenarios none \
                 --undecided 100% --seed 1";
     let [missing, plain, whole] = [
         ("1", "--plain --binary ./none"),
