@@ -11,6 +11,7 @@ pub(crate) mod html;
 pub(crate) mod json;
 pub(crate) mod lamport;
 pub(crate) mod markdown;
+pub(crate) mod measured;
 pub(crate) mod messages;
 pub(crate) mod operations;
 pub(crate) mod progress;

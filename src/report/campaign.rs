@@ -22,6 +22,7 @@ use std::path::{Path, PathBuf};
 use basics::Error;
 use checkers::Verdict;
 
+use super::measured::Measured;
 use crate::search::campaign::{Omission, RUNS_UNLIMITED, SUMMARY_FILE, Summary, folders};
 use crate::search::run_summary::{RunSummary, Study};
 use crate::store;
@@ -47,6 +48,7 @@ pub(crate) struct View<'a> {
     pub advice: String,
     pub standing: Vec<standing::Row>,
     pub cells: Vec<CellView<'a>>,
+    pub measured: Vec<Measured>,
     /// What needs attention although the job may pass.
     pub warnings: Vec<String>,
     pub notes: Vec<String>,
@@ -116,6 +118,7 @@ impl<'a> View<'a> {
             let runs = amount(summary.abandoned, "run");
             format!("not counted: {runs} that the campaign's end stopped without a verdict")
         }));
+        let mut measured = Vec::new();
         View {
             gaps: summary
                 .problems
@@ -132,6 +135,7 @@ impl<'a> View<'a> {
             place,
             headline,
             cells,
+            measured,
             warnings,
             notes,
         }

@@ -51,6 +51,7 @@ pub(crate) fn render(view: &View<'_>) -> String {
         "What was and was not tested",
         &bullets(&view.coverage_lines()),
     ));
+    blocks.extend(view.measured.iter().map(|it| it.markdown()));
     let unknown = (view.summary.runs.iter()).filter(|run| run.verdict == Verdict::Unknown);
     let listed = unknown.clone().take(LISTED_MAX);
     let listed = listed.map(|run| {

@@ -74,6 +74,7 @@ pub(crate) fn render(view: &View<'_>, address: Option<&str>) -> String {
                 @for note in view.notes.iter().take(ROWS_MAX) { p.muted { (with_code(note)) } }
                 (left_out(view.notes.len()))
             }
+            @for it in &view.measured { (it.markup()) }
             (shards(summary))
             (runs(view, link))
         }

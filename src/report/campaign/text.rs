@@ -56,6 +56,7 @@ pub(crate) fn render(view: &View<'_>) -> String {
         .map(|it| format!("{:<9} {}, {}", it.status, it.name, it.counts));
     text += &format!("\n{}\n{}", joined(rows), joined(cells));
     text.extend(view.coverage_lines().iter().map(|it| note_lines(it)));
+    text.extend(view.measured.iter().map(|it| it.text()));
     text + "\n" + &run_table(view, Extent::Whole)
 }
 
