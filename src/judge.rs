@@ -29,6 +29,7 @@ mod spans;
 pub(crate) mod story;
 #[cfg(test)]
 mod tests;
+pub(crate) mod timings;
 pub(crate) mod values;
 pub(crate) mod violations;
 pub(crate) mod words;

@@ -19,6 +19,7 @@ pub(crate) mod setup;
 pub(crate) mod stall;
 #[cfg(test)]
 mod tests;
+pub(crate) mod timings;
 pub(crate) mod versions;
 pub(crate) mod watch;
 

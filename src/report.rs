@@ -20,6 +20,7 @@ pub(crate) mod screen;
 #[cfg(test)]
 mod tests;
 pub(crate) mod text;
+mod timings;
 pub(crate) mod transactions;
 
 use std::fs::File;
@@ -50,6 +51,7 @@ pub(crate) fn write_page(outcome: &Outcome) -> basics::Result<()> {
             violations: &outcome.violations,
             command: html::REPLAY_HERE,
             recipe: &html::Recipe::of_plan(&outcome.plan),
+            timings: judged.timings.as_ref(),
             checked_in_ms: Some(judged.elapsed_ms),
             plan: Some(&outcome.plan),
             folder: Some(outcome.folder.path()),

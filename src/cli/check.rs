@@ -162,6 +162,7 @@ fn page(args: &CheckArgs, source: &Source<'_>, file: &Path, checked: &Checked) -
         recipe: &plan
             .as_ref()
             .map_or_else(|| recipe(args, &source.inputs()), html::Recipe::of_plan),
+        timings: judged.timings.as_ref(),
         checked_in_ms: Some(judged.elapsed_ms),
         plan: plan.as_ref(),
         folder: plan.as_ref().map(|_| &*args.file),

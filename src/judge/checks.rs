@@ -44,6 +44,7 @@ pub(crate) mod recovery;
 pub(crate) mod replicas;
 mod schedule;
 pub(crate) mod terms;
+pub(crate) mod waits;
 
 /// All checks, in the order of the report.
 pub(super) const ALL: &[Checker] = &[
@@ -67,6 +68,7 @@ pub(super) const ALL: &[Checker] = &[
     replicas::CHECK,
     digests::CHECK,
     liveness::CHECK,
+    waits::CHECK,
     idle::CHECK,
     pre_vote::CHECK,
     checkpoints::CHECK,

@@ -13,6 +13,7 @@ use histories::{Encoding, History, Parts, Value};
 use super::checks::{self, Method, Search, assumptions};
 use super::coverage::{self, KindCoverage};
 use super::record::Record;
+use super::timings::Timings;
 use super::{accepted, failed_writes, losses, obligations, parts, program, rules};
 use crate::notes::messages::Messages;
 use crate::notes::setup::Unavailable;
@@ -36,6 +37,8 @@ pub struct Judged {
     pub elapsed_ms: u64,
     /// The accepted problems that showed.
     pub(crate) accepted: BTreeSet<Accepted>,
+    /// The outages and latencies of a run in real time.
+    pub(crate) timings: Option<Timings>,
 }
 
 impl Judged {
@@ -61,6 +64,7 @@ impl Judged {
             messages: None,
             elapsed_ms: 0,
             accepted: BTreeSet::new(),
+            timings: None,
         }
     }
 }
@@ -126,6 +130,7 @@ pub(crate) fn run_checks(
     Ok(Judged {
         report,
         accepted,
+        timings: Timings::of(&record),
         elapsed_ms: ms(start.elapsed()),
         coverage: coverage::among(&record.operations, &record.faults, &record.nemesis),
         messages: record.note().map(|Messages(counts)| counts),

@@ -11,8 +11,10 @@ use checkers::{Cancel, Limits, Verdict};
 use histories::{History, Parts};
 
 use super::accepted;
-use super::checks::{assumptions, availability, membership, positions, replicas};
+use super::checks::{assumptions, availability, membership, positions, replicas, waits};
 use super::judgement::{Judged, judge};
+use super::record::Record;
+use super::timings::{Timings, Update};
 use crate::plan::accepted::Accepted;
 use crate::plan::criteria::Criteria;
 use crate::units::ms;
@@ -39,7 +41,7 @@ pub(crate) fn judge_parts(
 ) -> Result<(History, Judged)> {
     let start = Instant::now();
     let mut total = Total::default();
-    let mut number = 0;
+    let (mut number, mut updates) = (0, Vec::new());
     let (part, last) = loop {
         let is_last = number + 1 == parts.count();
         let mut part = parts.read(number).map_err(Error::usage)?;
@@ -51,6 +53,7 @@ pub(crate) fn judge_parts(
         }
         let judged = judge(&part, criteria, limits, cancel)?;
         total.add(&judged, is_last);
+        updates.extend(Update::near_faults(&Record::new(&part, criteria)));
         if is_last || shows_operations(&judged.report) {
             part.header = parts.outline().header.clone();
             break (part, judged);
@@ -62,6 +65,13 @@ pub(crate) fn judge_parts(
         parts.acknowledged(),
         parts.operations(),
     ));
+    // An outage may have ended with an update in any part.
+    let record = Record::new(&part, criteria);
+    let timings = Timings::with(&record, updates).filter(|_| number == parts.count());
+    let limited = waits::of_timings(&record, || timings.clone());
+    total
+        .checks
+        .extend(limited.filter(|_| number == parts.count()));
     let split = describe_split(number, &parts, &total, last.report.operations);
     total.checks.push(split);
     total.checks.splice(0..0, accepted::result(&total.accepted));
@@ -78,6 +88,7 @@ pub(crate) fn judge_parts(
         ),
         coverage,
         accepted: total.accepted,
+        timings,
         messages: last.messages,
         elapsed_ms: ms(start.elapsed()),
     };
@@ -152,8 +163,8 @@ impl Total {
         let mut earlier = std::mem::take(&mut self.checks);
         for mut check in judged.report.checks.iter().cloned() {
             match check.name {
-                // Availability applies to the whole history. A single part may fall short.
-                availability::NAME => continue,
+                // These apply to the whole history. A single part may fall short.
+                availability::NAME | waits::NAME => continue,
                 accepted::NAME => continue,
                 // Only the newest and the doubtful keys are read through every node.
                 replicas::NAME if !is_last && lacks_final_reads(&check) => continue,

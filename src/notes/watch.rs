@@ -7,7 +7,7 @@ use super::{Note, Ordered};
 use crate::plan::limits::Basis;
 
 /// An undisturbed majority must acknowledge an update within this limit.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Liveness {
     pub limit_ms: u64,
     /// Whether the limit rests on a usual election timeout, since the system's is not known.

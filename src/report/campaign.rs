@@ -15,6 +15,7 @@ pub(crate) mod standing;
 #[cfg(test)]
 pub(crate) mod tests;
 pub(crate) mod text;
+mod timings;
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -51,6 +52,8 @@ pub(crate) struct View<'a> {
     pub measured: Vec<Measured>,
     /// What needs attention although the job may pass.
     pub warnings: Vec<String>,
+    /// How many of them, at the beginning, say that something has become slower.
+    slower: usize,
     pub notes: Vec<String>,
 }
 
@@ -118,7 +121,9 @@ impl<'a> View<'a> {
             let runs = amount(summary.abandoned, "run");
             format!("not counted: {runs} that the campaign's end stopped without a verdict")
         }));
-        let mut measured = Vec::new();
+        let slower = timings::slower(summary);
+        warnings.splice(0..0, slower.clone());
+        let measured = Vec::from_iter(timings::measured(summary));
         View {
             gaps: summary
                 .problems
@@ -137,6 +142,7 @@ impl<'a> View<'a> {
             cells,
             measured,
             warnings,
+            slower: slower.len(),
             notes,
         }
     }

@@ -30,6 +30,7 @@ use super::proof::still_holds;
 use crate::judge::checks::raft::Rulings;
 use crate::judge::coverage::coverage;
 use crate::judge::diagnosis::{Diagnosis, Scene};
+use crate::judge::timings::Timings;
 use crate::judge::violations::Violations;
 use crate::judge::{accepted, parts};
 use crate::notes::setup::OffChecks;
@@ -106,6 +107,7 @@ pub(crate) struct Page<'a> {
     pub command: &'a str,
     /// The same for someone who has none of its files.
     pub recipe: &'a Recipe,
+    pub timings: Option<&'a Timings>,
     pub checked_in_ms: Option<u64>,
     pub plan: Option<&'a Plan>,
     /// The run folder, for logs and the packet capture.
@@ -160,6 +162,7 @@ impl Page<'_> {
             self.messages.map(messages),
             folder.and_then(|it| deterministic::messages(facts, it, span_ns())),
             Some(tables::checks(facts, self.report, shown)),
+            (self.timings.and_then(super::timings::of_run)).map(|it| it.markup()),
             is_run.then(|| self.cluster(facts)),
         ]
     }

@@ -19,6 +19,7 @@ use crate::notice::UnavailableFault;
 use crate::plan::accepted::Accepted;
 use crate::plan::lacks::checks::OffCheck;
 use crate::report::operations::{OperationType, by_type};
+use crate::report::timings::TimingsDocument;
 use crate::report::transactions::{Transaction, Violation};
 use crate::terminal::harmless_json;
 
@@ -58,6 +59,9 @@ pub(crate) struct Document<'a> {
     /// The operations by type, for the history of a run.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub operation_types: Vec<OperationType>,
+    /// The outages and latencies of a run in real time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    timings: Option<TimingsDocument<'a>>,
     /// The coverage of each fault kind.
     pub faults: &'a [KindCoverage],
     /// Each node's versions over time, if the run had several.
@@ -123,6 +127,7 @@ impl<'a> Document<'a> {
             obligations: Vec::new(),
             crashes: Vec::new(),
             operation_types: Vec::new(),
+            timings: judged.timings.as_ref().map(Into::into),
             faults: &judged.coverage,
             versions: Vec::new(),
             messages: judged.messages.as_ref().map(super::messages::json),
@@ -185,6 +190,7 @@ impl<'a> Document<'a> {
                 obligations: Vec::new(),
                 crashes: Vec::new(),
                 operation_types: Vec::new(),
+                timings: None,
                 faults: &[],
                 versions: Vec::new(),
                 messages: None,

@@ -382,6 +382,7 @@ fn a_foreign_history() {
         violations: &Violations::find(&history, &judged.report, None, TIME_MS),
         command: "whitewater check history.edn",
         recipe: &Default::default(),
+        timings: None,
         checked_in_ms: None,
         plan: None,
         folder: None,

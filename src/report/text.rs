@@ -182,6 +182,8 @@ fn statistics(
     text.push_str(disk_line(history));
     text.push_str(&large_values_line(history));
     text.push_str(&version_lines(&versions(history)));
+    let timings = judged.timings.as_ref().and_then(super::timings::of_run);
+    text.extend(timings.map(|it| it.text()));
     let messages = messages::lines(judged.messages.as_ref());
     if !messages.is_empty() {
         let _ = write!(text, "\n{messages}");

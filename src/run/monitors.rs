@@ -3,6 +3,7 @@
 pub(crate) mod boots;
 pub(crate) mod disks;
 pub(crate) mod exits;
+pub(crate) mod interruptions;
 pub(crate) mod leader;
 pub(crate) mod logs;
 pub(crate) mod outages;

@@ -25,6 +25,7 @@ mod sequence;
 mod shard;
 mod shortfall;
 mod summary;
+pub(crate) mod timings;
 
 use crate::plan::PlanError;
 use crate::store::StoreError;

@@ -122,6 +122,7 @@ pub(crate) fn join(parts: Vec<Summary>) -> Summary {
         all.jobs = all.jobs.max(part.jobs);
         all.against = all.against.or(part.against);
         all.against_began = all.against_began.or(part.against_began);
+        all.against_timings.extend(part.against_timings);
         all.cells.extend(part.cells);
         all.runs.extend(part.runs);
         all.inherit(part.inherited);

@@ -27,6 +27,7 @@ use crate::plan::images::Booted;
 use crate::plan::lacks::checks::OffCheck;
 use crate::plan::secrets::spotting::starred;
 use crate::report::text::not_tried;
+use crate::search::campaign::timings::RunTimings;
 use crate::search::campaign::{Doubt, Omission, is_suspect};
 use crate::search::explain::{Explanation, Need};
 use crate::search::instrumentation::Instrumentation;
@@ -69,6 +70,9 @@ pub(crate) struct RunSummary {
     /// How often the leader changed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) elections: Option<u64>,
+    /// Its outages and latencies.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) timings: Option<RunTimings>,
     /// Its scenes, for the campaign that made it to learn from.
     #[serde(skip)]
     pub(crate) played: Vec<Played>,
@@ -464,6 +468,8 @@ impl RunSummary {
                 .filter_map(|played| played.scene.file.map(|_| played.name.clone()))
                 .collect(),
             elections: judged.map(|_| aims.elections),
+            timings: judged
+                .and_then(|(_, it)| Some(RunTimings::of(&outcome.plan, it.timings.as_ref()?))),
             played: aims.scenes,
             states: aims.states,
             unshown: aims.unshown,

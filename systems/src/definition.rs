@@ -30,7 +30,7 @@ pub use commands::FaultCommand;
 pub use events::{Events, Told};
 pub use failpoints::{FailpointLibrary, FailpointRequests, Failpoints};
 use faults::kinds::Kind;
-pub use liveness::Liveness;
+pub use liveness::{Liveness, WaitLimits};
 pub(crate) use members::Rejoin;
 pub use members::{MemberRequests, Members, RaftKvMembers};
 pub use options::{Piece, SystemOption};

@@ -82,5 +82,6 @@ mod systems;
 mod table;
 mod tls;
 mod upgrades;
+mod waits;
 mod workloads;
 mod zoo;

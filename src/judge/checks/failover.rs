@@ -124,7 +124,7 @@ fn of_inference(record: &Record<'_>) -> Option<Check> {
 }
 
 /// Returns whether a fault left a connected majority that could not hear the leader.
-pub(super) fn removes(fault: &FaultSpan, leader: &str, record: &Record<'_>) -> bool {
+pub(crate) fn removes(fault: &FaultSpan, leader: &str, record: &Record<'_>) -> bool {
     let nodes = record.main_nodes();
     let Parameters {
         cut,

@@ -16,10 +16,11 @@ use super::{Checker, Method, Obligation, groups};
 use crate::judge::obligations::waived;
 use crate::judge::record::Record;
 use crate::judge::rules::{Missed, stalled};
+use crate::judge::spans::overlaps;
 use crate::notes::groups::{Group, Within, in_raft_group, label};
 use crate::notes::roles::Roles;
 use crate::notes::stall::Stall;
-use crate::notes::watch::{Liveness, Outage};
+use crate::notes::watch::{Checkpoint, Liveness, Outage};
 use crate::plan::limits::Basis;
 use crate::units::{amount, seconds, span};
 use windows::{Others, Window};
@@ -128,6 +129,29 @@ fn of_subject(
         let check = standstill.and_then(|wait| wait.as_standstill(nodes, *limit_ms));
         check.unwrap_or(Check::valid(NAME)).with_details(details)
     }))
+}
+
+/// Returns a test of whether all nodes were up and in contact just before a time.
+pub(super) fn was_sound(record: &Record<'_>) -> impl Fn(u64) -> bool {
+    let nodes = served_nodes(record).unwrap_or_default();
+    let noted = record.note().unwrap_or_default();
+    let mut windows = troubles::windows_of(record, &record.roles, &nodes, &noted);
+    windows.retain(|it| it.nodes.len() == nodes.len() && it.others == Others::Unheard);
+    let passed = record.notes::<Checkpoint>();
+    let passed = passed.filter(|it| it.note.as_ref().is_ok_and(|it| it.problem.is_none()));
+    let passed_ns = Vec::from_iter(passed.map(|it| it.time_ns));
+    move |at_ns| {
+        let before_ns = at_ns.saturating_sub(NS_PER_MS);
+        let is_calm_since = |since_ns: &u64| {
+            let mut faults = record.faults.iter();
+            !faults.any(|fault| overlaps(fault, *since_ns, before_ns))
+        };
+        (windows.iter()).any(|it| it.time_ms.contains(&in_ms(before_ns)))
+            || passed_ns
+                .iter()
+                .rfind(|it| **it < at_ns)
+                .is_some_and(is_calm_since)
+    }
 }
 
 /// Returns the nodes that the clients talk to.

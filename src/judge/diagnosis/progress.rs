@@ -1,11 +1,12 @@
-//! The findings about a cluster that did not form, a node that did not join or catch up, and a
-//! healthy leader that was deposed.
+//! The findings about a cluster that did not form, a node that did not join or catch up, a
+//! healthy leader that was deposed, and a wait beyond its limit.
 
 use checkers::results::Check;
 
 use super::finding::Finding;
 use super::scene::Scene;
 use super::story::{Citation, Line};
+use crate::judge::checks::waits::Limited;
 use crate::judge::checks::{joins, pre_vote, replicas};
 use crate::judge::record::Record;
 use crate::judge::spans::begin_ns;
@@ -93,5 +94,18 @@ pub(super) fn deposal(scene: &Scene<'_>) -> Option<Finding> {
     Some(Finding {
         from_ns: deposal.from_ns,
         ..Finding::of_line(scene, symptom, line).on([deposal.node])
+    })
+}
+
+pub(super) fn long_wait(scene: &Scene<'_>, check: &Check) -> Option<Finding> {
+    let excess = Limited::first_excess(&Record::new(scene.history, &Criteria::default()))?;
+    let fault = scene.faults.iter().find(|it| it.id == excess.wait.fault)?;
+    let cited = [Citation::Fault(fault.inject?.index)];
+    let line = Line::new(excess.end_ns(), check.reason.clone()?, cited);
+    let symptom = SymptomKind::Anomaly.with_site(format!("a wait exceeded {}", excess.field));
+    Some(Finding {
+        from_ns: excess.wait.from_ns,
+        focus_ns: excess.wait.from_ns,
+        ..Finding::of_line(scene, symptom, line)
     })
 }

@@ -127,6 +127,7 @@ fn a_violation_by_transactions_ends_the_run() {
 fn an_unconfirmed_violation_gives_unknown() {
     let judged = |check: Check| Judged {
         accepted: Default::default(),
+        timings: None,
         messages: None,
         report: checkers::results::Report::new(
             4,

@@ -110,7 +110,10 @@ pub(crate) fn ending(view: &View<'_>, paths: &str) -> String {
             .then(|| Rank::Essential.text(advice(view))),
     );
     passages.push(Rank::Proof.text(joined(standing::in_brief(view))));
-    passages.push(Rank::Proof.entries(view.warnings.iter().map(|line| one_message(line) + "\n")));
+    let (slower, warnings) = view.warnings.split_at(view.slower.min(DESCRIBED_MAX));
+    for (rank, lines) in [(Rank::Essential, slower), (Rank::Proof, warnings)] {
+        passages.push(rank.entries(lines.iter().map(|line| one_message(line) + "\n")));
+    }
     // They qualify a pass.
     let notes = view.notes.iter().filter(|_| described.is_empty());
     passages.push(Rank::Support.entries(notes.map(|it| note_lines(it))));

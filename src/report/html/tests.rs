@@ -115,6 +115,7 @@ fn render(plan: &Plan, history: &History, report: &Report, title: &str, command:
         violations: &Violations::find(history, report, None, 0),
         command,
         recipe: &Recipe::of_plan(plan),
+        timings: None,
         checked_in_ms: Some(12),
         plan: Some(plan),
         folder: None,

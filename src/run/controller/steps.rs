@@ -202,6 +202,7 @@ fn start_run_and_stop(
         active: Mutex::default(),
         reconnected: Mutex::new(begun),
         unrestarted: Mutex::default(),
+        returned: Default::default(),
     };
     let health = &Health {
         run,
@@ -430,6 +431,15 @@ impl Steps<'_> {
             if let Some(liveness) = self.run.liveness() {
                 self.run.note(liveness);
                 spawn(scope, "outages", || self.monitors.watch_outages())?;
+            }
+            if let Some(timed) = self.run.timed().filter(|_| has_schedule) {
+                timed.record(self.run.recorder);
+                if !timed.is_virtual {
+                    spawn(scope, "interruptions", move || {
+                        self.monitors.watch_interruptions(&timed)
+                    })?;
+                    spawn(scope, "returns", || self.monitors.watch_returns(replicated))?;
+                }
             }
             if let Some(boots) = boots {
                 spawn(scope, "boots", || self.monitors.watch_boots(boots))?;

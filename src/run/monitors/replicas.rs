@@ -1,6 +1,7 @@
 //! Asks the nodes for digests of their states: at the start, to see that they replicate, and between
 //! scenarios and at the end, to compare them.
 
+pub(crate) mod catch_up;
 mod idle;
 mod samples;
 #[cfg(test)]

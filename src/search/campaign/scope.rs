@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Planner;
 use super::options::CampaignArgs;
+use super::timings::{Offered, offered};
 use crate::plan::format::Plan;
 
 /// Takes an option away, and returns whether it was given.
@@ -49,6 +50,9 @@ pub(crate) struct Scope {
     pub scenarios: BTreeMap<String, Prospect>,
     /// The options without which none would be `left-out`.
     pub options: BTreeSet<String>,
+    /// The values that its runs can give each option of the system.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub system_options: Offered,
     /// Whether its definition is part of Whitewater, and no file of the user's.
     pub is_built_in: bool,
 }
@@ -73,6 +77,7 @@ impl Scope {
             faults: all(Kind::ALL, Prospect::Unsupported),
             scenarios: all(usual, Prospect::Unsupported),
             options: BTreeSet::new(),
+            system_options: offered(plan, planner.is_some()),
             is_built_in: plan.system.here.is_none(),
         });
         scope
@@ -117,6 +122,7 @@ impl Scope {
         for prospect in free.faults.values_mut().chain(free.scenarios.values_mut()) {
             *prospect = Prospect::LeftOut.max(*prospect);
         }
+        free.system_options.clear();
         self.join(free);
     }
 
@@ -142,6 +148,9 @@ impl Scope {
             }
         }
         self.options.extend(other.options);
+        for (name, values) in other.system_options {
+            self.system_options.entry(name).or_default().extend(values);
+        }
         self.is_built_in |= other.is_built_in;
     }
 }

@@ -15,6 +15,7 @@ use super::cluster_states::ClusterStates;
 use super::coverage::{Coverage, Reach, Untried};
 use super::problem::{Inherited, Problem};
 use super::scope::Scope;
+use super::timings::{CellTimings, Offered, WaitRow};
 use super::{Doubt, Failure, Shard, grouping};
 use crate::exit::Exit;
 use crate::migrate;
@@ -90,6 +91,12 @@ pub(crate) struct Summary {
     /// When that campaign began.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) against_began: Option<String>,
+    /// What that campaign has measured, by cell.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) against_timings: BTreeMap<String, CellTimings>,
+    /// The outages and latencies. They are derived from `runs` and `against_timings`.
+    #[serde(skip_deserializing, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) timings: Vec<WaitRow>,
     /// The problems, the most urgent first. They are derived from `runs` and `inherited`.
     #[serde(default)]
     pub(crate) groups: Vec<Problem>,
@@ -259,6 +266,7 @@ impl Summary {
     fn group(&mut self) {
         self.groups = grouping::problems(self);
         self.failures = Failure::all(self);
+        self.timings = WaitRow::all(self);
     }
 
     pub(crate) fn add(&mut self, mut run: RunSummary) {
@@ -283,6 +291,7 @@ impl Summary {
     pub(crate) fn compare(&mut self, earlier: &Summary) {
         self.against = Some(earlier.versions()).filter(|it| !it.is_empty());
         self.against_began = Some(earlier.began.clone());
+        self.against_timings = CellTimings::all(earlier);
         for cell in &self.cells {
             if let Some(states) = earlier.cluster_states.get(&cell.name) {
                 self.cluster_states
@@ -337,6 +346,12 @@ impl Summary {
             .map(|it| format!("{} {}", it.system, it.version))
             .collect();
         Vec::from_iter(all).join(", ")
+    }
+
+    /// Returns the values that a cell's runs can give the system's options.
+    pub(crate) fn offered(&self, cell: &str) -> &Offered {
+        const NONE: &Offered = &Offered::new();
+        self.scope.get(cell).map_or(NONE, |it| &it.system_options)
     }
 
     /// Returns the fault kinds that took effect in a cell.

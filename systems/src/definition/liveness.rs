@@ -1,6 +1,7 @@
 //! What a system promises about progress, beyond plain Raft.
 
 use std::collections::BTreeMap;
+use std::num::NonZeroU64;
 
 use serde::{Deserialize, Serialize};
 
@@ -23,6 +24,35 @@ pub struct Liveness {
     /// requests while the syncs of the other nodes never return.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub survives_hung_disk: bool,
+    /// How long outages and catching up may take. A longer one is a violation.
+    #[serde(skip_serializing_if = "WaitLimits::is_empty")]
+    pub limits: WaitLimits,
+}
+
+/// The `[liveness.limits]` table.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields, default)]
+pub struct WaitLimits {
+    /// The longest time without an acknowledged update after the leader is killed, stopped, paused or cut off.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub failover_ms: Option<NonZeroU64>,
+    /// The same during a transfer of the leadership.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub transfer_ms: Option<NonZeroU64>,
+    /// The same after all nodes are started again.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub restart_ms: Option<NonZeroU64>,
+    /// The longest time that a node which returns may need to reach the position that the others had then.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub catch_up_ms: Option<NonZeroU64>,
+}
+
+impl WaitLimits {
+    /// Returns whether no limit is set.
+    pub fn is_empty(&self) -> bool {
+        *self == WaitLimits::default()
+    }
 }
 
 impl Definition {

@@ -12,10 +12,11 @@ use faults::liveness::BACK_OFF_MAX_MS;
 use faults::schedule::Planned;
 use faults::{Name, Role};
 use histories::{Fault, FaultPhase};
-use parking_lot::Mutex;
+use parking_lot::{Condvar, Mutex};
 
 use super::Run;
 use crate::notice::Notice;
+use crate::run::monitors::replicas::catch_up::Return;
 use crate::run::nemesis;
 use crate::run::phase::Phase;
 use crate::units::ms;
@@ -28,6 +29,8 @@ pub(super) struct Faults<'a> {
     pub reconnected: Mutex<Instant>,
     /// The nodes that may refuse to serve until they are restarted.
     pub unrestarted: Mutex<BTreeSet<Name>>,
+    /// The nodes that have just come back, until a monitor follows them or another fault begins.
+    pub returned: (Mutex<Option<Return>>, Condvar),
 }
 
 /// A fault that has begun and is not healed.
@@ -152,11 +155,20 @@ impl Faults<'_> {
             .clients
             .disturbed
             .store(!active.is_empty(), Ordering::Relaxed);
+        let has_kept_away =
+            |kind: Kind| kind.silences_nodes() || matches!(kind, Kind::Partition | Kind::Restart);
+        let is_return = active.is_empty() && fault.kind.parse().is_ok_and(has_kept_away);
         drop(active);
         // If the history cannot be written, the clients stop the run.
         if let Err(error) = self.run.recorder.fault(fault) {
             tracing::debug!(fault.id, %error, "fault not recorded");
         }
+        *self.returned.0.lock() = is_return.then(|| Return {
+            fault: fault.id,
+            nodes: fault.targets.clone(),
+            at: now,
+        });
+        self.returned.1.notify_one();
         tracing::debug!(fault.id, kind = %fault.kind, phase = ?fault.phase, "fault");
         let text = match fault.phase {
             FaultPhase::Begin => {

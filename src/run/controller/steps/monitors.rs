@@ -8,13 +8,14 @@ use parking_lot::Mutex;
 
 use super::{Faults, Group, POLL_MS, Run};
 use crate::notes::groups::in_raft_group;
+use crate::notes::timings::Timed;
 use crate::notes::watch::Outage;
 use crate::notice::{Notice, Progress};
 use crate::plan::elections::USUAL_MS;
 use crate::run::monitors::boots::{Boots, Seen};
 use crate::run::monitors::leader::{Change, LeaderMonitor};
 use crate::run::monitors::replicas::Probes;
-use crate::run::monitors::{outages, readiness};
+use crate::run::monitors::{interruptions, outages, readiness};
 use crate::run::phase::Phase;
 use crate::run::system::System;
 use crate::units::ms;
@@ -157,6 +158,43 @@ impl Monitors<'_> {
             (folder, limit_ms),
             &note,
         );
+    }
+
+    /// Where a limit can make a verdict of a wait, stalls are worth a closer look.
+    pub(crate) fn watch_interruptions(&self, timed: &Timed) {
+        let run = self.run;
+        let folder = (!timed.limits.is_empty()).then(|| run.folder.path());
+        interruptions::watch(&run.clients, &run.signal, folder, &|it| run.note(it));
+    }
+
+    /// Records how long the nodes of the main group take to catch up after each fault.
+    pub(crate) fn watch_returns(&self, probes: &[&Probes<'_>]) {
+        let is_aimed_at = |it: &&&Probes<'_>| {
+            let aimed = it.system.aimed_raft_group();
+            it.system.is_main
+                && it.has_positions()
+                && it.raft_group.is_none_or(|own| Some(own) == aimed)
+        };
+        let Some(probes) = probes.iter().find(is_aimed_at) else {
+            return;
+        };
+        let (returned, announced) = &self.faults.returned;
+        let has_ended = || self.run.signal.phase() >= Phase::FinalReads;
+        let is_over =
+            || has_ended() || returned.lock().is_some() || !self.faults.active.lock().is_empty();
+        while !has_ended() {
+            let mut latest = returned.lock();
+            if latest.is_none() {
+                announced.wait_for(&mut latest, POLL);
+            }
+            let back = latest.take();
+            drop(latest);
+            match back.map(|it| probes.catch_up(&it, &is_over)) {
+                Some(Ok(Some(note))) => self.run.note(note),
+                Some(Err(error)) => tracing::warn!(%error, "cannot follow the nodes that return"),
+                _ => {}
+            }
+        }
     }
 
     /// Waits until the first phase's duration and scenarios are over, a stop is requested, the run

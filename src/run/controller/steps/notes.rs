@@ -6,7 +6,8 @@ use std::time::UNIX_EPOCH;
 use basics::{Error, Result, quoted};
 use exact::record::Shortfalls;
 use faults::schedule::Event;
-use histories::Recorder;
+use histories::{Recorder, Value};
+use workloads::Invocation;
 use workloads::clients::Node;
 
 use super::{Group, Run};
@@ -21,6 +22,7 @@ use crate::notes::setup::{
     AcceptedProblems, Availability, Capture, Disk, Documentation, Failover, Obligations, OffChecks,
     Sql,
 };
+use crate::notes::timings::Timed;
 use crate::notes::watch::Liveness;
 use crate::plan::criteria::Criteria;
 use crate::plan::lacks::checks::OffCheck;
@@ -140,6 +142,24 @@ impl Run<'_> {
             pre_vote_ms: (self.plan.election_ms())
                 .filter(|_| self.plan.survives_partial_partitions()),
         })
+    }
+
+    /// Returns what the measurements need. A deterministic run has none, and only says so if it has limits.
+    pub(crate) fn timed(&self) -> Option<Timed> {
+        let main = self.cluster.main().filter(|_| self.must_serve())?;
+        let workload = self.clients.load.workload;
+        let mut reads = workload.operations();
+        reads.retain(|&f| {
+            let (f, key, value) = (f.into(), None, Value::Nil);
+            workload.is_read(&Invocation { f, key, value })
+        });
+        let timed = Timed {
+            election_ms: self.plan.election_ms().filter(|it| *it > 0),
+            reads: reads.into_iter().map(String::from).collect(),
+            limits: main.system.definition.liveness.limits,
+            is_virtual: exact::is_inside(),
+        };
+        Some(timed).filter(|it| !it.is_virtual || !it.limits.is_empty())
     }
 
     /// Records the capture's time origin, the backend's notes and any loss of the cluster.

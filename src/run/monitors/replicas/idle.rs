@@ -19,13 +19,10 @@ impl Probes<'_> {
         limit_ms: &dyn Fn() -> u64,
         is_over: &dyn Fn() -> bool,
     ) -> Result<Option<Lag>> {
-        let has_position = self
-            .replicas
-            .as_ref()
-            .is_some_and(|replicas| replicas.position.is_some());
-        let Some(leaders) = self.leaders.filter(|leaders| {
-            (leaders.probes.iter()).any(|probe| has_position || probe.roles.commit.is_some())
-        }) else {
+        let Some(leaders) = self
+            .leaders
+            .filter(|it| !it.probes.is_empty() && self.has_positions())
+        else {
             return Ok(None);
         };
         let mut chase = Chase::default();

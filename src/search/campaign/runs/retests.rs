@@ -140,6 +140,8 @@ fn retest(
     let is_alike = !retest.changed && (retest.failed > 0 || !past.has_changed);
     for run in &mut runs {
         (run.cell, run.rerun_of) = (cell.name.clone(), Some(problem.id.clone()));
+        // Its plan has the settings of an earlier night.
+        run.timings = None;
         if is_alike && matches!(goal(plan).shown_by(run), Shown::Failure(_)) {
             // It may have ended just after the time.
             (run.reproduces, retest.failed) = (Some(problem.id.clone()), retest.failed.max(1));
