@@ -18,6 +18,9 @@ pub(crate) const QUERIES: [&str; 7] = [
     "generate",
 ];
 
+/// Operations that may have a condition, a lifetime or a token.
+pub(crate) const WRITES: [&str; 6] = ["write", "put", "cas", "delete", "acquire", "release"];
+
 /// Operations whose own argument is a number.
 const ON_NUMBERS: [&str; 3] = ["increment", "decrement", "add-and-get"];
 

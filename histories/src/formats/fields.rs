@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::error::{ReadError, ReadErrorKind};
 use super::plain::{self, InternCache};
+use super::records::calls::is_zero;
 use crate::edn::Marks;
 use crate::event::{Event, EventType, Process};
 use crate::events::Events;
@@ -11,6 +12,7 @@ use crate::formats::foreign::{self, PresentFields};
 use crate::history::History;
 use crate::kafka::{self, REBALANCE_LOG, SEEK_TO_BEGINNING};
 use crate::position::{Annotation, Position};
+use crate::tuples::{QUERIES, WRITES};
 use crate::value::Value;
 
 /// A message names this many unknown fields, and a history may have so many.
@@ -66,9 +68,10 @@ pub(crate) struct Extra {
     pub name: String,
     first: Value,
     pub varies: bool,
-    /// The number of events of clients that have it, and whether an invocation does.
+    /// The number of events of clients that have it.
     pub count: usize,
-    pub is_asked: bool,
+    /// Whether the invocation of any operation has it, that of a write, and that of a query.
+    pub asked: [bool; 3],
 }
 
 impl Fields {
@@ -240,18 +243,17 @@ impl HistoryBuilder {
                 Err(fields.malformed(ABRIDGED.to_owned()))
             }
             Ok(event) => {
-                let (is_client, is_asked) = (
-                    event.process != Process::Nemesis,
-                    event.kind == EventType::Invoke,
-                );
+                let is_client = event.process != Process::Nemesis;
                 self.has_sets |= fields.marks.has_set && is_client;
                 for (name, first) in fields.unknown.drain(..).filter(|_| is_client) {
+                    let is_query = QUERIES.contains(&&*event.f) && !is_zero(&first);
+                    let asked = [true, WRITES.contains(&&*event.f), is_query];
                     if !self.note(Extra {
                         name,
                         first,
                         varies: false,
                         count: 1,
-                        is_asked,
+                        asked: asked.map(|it| it && event.kind == EventType::Invoke),
                     }) {
                         let what =
                             format!("the events have more than {EXTRAS_MAX} different fields");
@@ -268,15 +270,11 @@ impl HistoryBuilder {
 
     /// Returns false if there are too many.
     fn note(&mut self, extra: Extra) -> bool {
-        match self
-            .extras
-            .iter_mut()
-            .find(|known| known.name == extra.name)
-        {
+        match self.extras.iter_mut().find(|it| it.name == extra.name) {
             Some(known) => {
                 known.varies |= extra.varies || known.first != extra.first;
-                (known.count, known.is_asked) =
-                    (known.count + extra.count, known.is_asked || extra.is_asked);
+                known.count += extra.count;
+                known.asked = [0, 1, 2].map(|at| known.asked[at] || extra.asked[at]);
             }
             None => self.extras.push(extra),
         }

@@ -11,7 +11,7 @@
 //! `record`. `table` makes an operation of each, `ledger` accounts for the fields that are left, and
 //! `timeline` sorts the calls and returns.
 
-mod calls;
+pub(super) mod calls;
 mod columns;
 mod csv;
 pub(super) mod edn;

@@ -19,6 +19,11 @@ const KV_ALL: &str = "--model kv-all";
 fn an_unknown_field_of_an_update_stops_the_verdict() {
     let lost = |name| records(&format!("op=put key=a value=1; op=put key=a value=2 {name}=1; op=put key=a value=3 {name}=1"));
     let all = |fields: &str| records(&format!("op=put key=a value=1 {fields}; op=put key=b value=2 {fields}; op=get key=a value=1 {fields}"));
+    let spans = |put, get| records(&format!("op=put key=a value=1 {put}; op=get key=a value=null {get}"));
+    let numbered = |asked, answered, read| edn(&format!(
+        "0 :invoke write 1 :index 0; 0 :ok write 1 :index 1; 0 :invoke write 2 :index 2 {asked}; \
+         0 :ok write 2 :index 3 {answered}; 0 :invoke read nil :index 4 {read}; 0 :ok read 1 :index 5"
+    ));
     check(&[
         (&lost("provided"), KV, 2, "--field ROLE=provided"),
         (&lost("provided"), "--model kv --field from=provided --status cas:=ok", 1, "INVALID"),
@@ -46,7 +51,20 @@ fn an_unknown_field_of_an_update_stops_the_verdict() {
         (&lost("traceId"), KV, 0, "VALID"),
         (&records("op=put key=a value=1 status=ok; op=put key=a value=2 provided=7 status=fail"), KV, 0, "VALID"),
         (&records("op=put key=a value=1 shard=1; op=put key=b value=2 shard=2; op=get key=a value=1 shard=1"), KV, 0, "VALID"),
-        (&edn("0 :invoke write 1 :index 0 :region :eu; 0 :ok write 1 :index 1; 0 :invoke write 2 :index 2 :colour 3; 0 :ok write 2 :index 3"), REGISTER, 0, "VALID"),
+        // Jepsen's extras are in completions, or in the invocations of reads too.
+        (&numbered(":colour 3", "", ":colour 4"), REGISTER, 1, "INVALID"),
+        (&numbered("", ":colour 3", ""), REGISTER, 1, "INVALID"),
+        (&numbered(":region :eu", "", ""), REGISTER, 1, "INVALID"),
+        (&numbered(":was 3", "", ""), REGISTER, 2, "ROLE=was"),
+        (&numbered(":was 3", "", ":was nil"), REGISTER, 2, "ROLE=was"),
+        (&numbered(":was 3", "", ""), "--model cas-register --field ignore=was", 1, "INVALID"),
+        // A length of time that reads have too is a latency, or a setting of the clients.
+        (&spans("duration=5", ""), KV, 2, "ROLE=duration"),
+        (&spans("timeout=5", ""), KV, 2, "ROLE=timeout"),
+        (&spans("duration_ms=5", "duration_ms=7"), KV, 1, "INVALID"),
+        (&spans("timeout=5", "timeout=5"), KV, 1, "INVALID"),
+        (&events("write value=1 timeout=5 >; read > value=null"), REGISTER, 2, "ROLE=timeout"),
+        (&events("write value=1 timeout=5 >; read timeout=2 > value=null"), REGISTER, 1, "INVALID"),
     ]);
 }
 

@@ -60,7 +60,7 @@ fn usual_name(text: &str) -> Option<&'static str> {
 }
 
 /// Returns true for what Go writes for a field that was never set.
-pub(super) fn is_zero(value: &Value) -> bool {
+pub(crate) fn is_zero(value: &Value) -> bool {
     match value {
         Value::Nil | Value::Bool(false) | Value::Int(0) => true,
         Value::Text(text) => text.is_empty(),

@@ -454,7 +454,7 @@ impl<'m> Columns<'m> {
             (Reach::Extras(outer), weight) => {
                 let role = names::known(&name, Scope::Input).role;
                 let role = role.filter(|it| it.is_qualifier() && outer == Weight::Unknown);
-                let stands = weight == Weight::Bearing && outer > Weight::Diagnostic;
+                let stands = weight == Weight::Bearing && outer > Weight::Span;
                 let scope = Scope::Top;
                 (
                     Known { role, scope },
@@ -462,9 +462,8 @@ impl<'m> Columns<'m> {
                 )
             }
         };
-        let is_asked = side == Side::Invocation || scope == Scope::Input;
-        let is_lifetime = is_asked && Weight::is_lifetime_in_request(&name);
-        let weight = if is_lifetime { Weight::Bearing } else { weight };
+        let is_latency = weight == Weight::Span && side == Side::Completion;
+        let weight = Some(weight).filter(|_| !is_latency);
         let is_here = |own: &str| !own.is_empty() && plain(own).eq(plain(&path));
         let here = Vec::from_iter(self.paths.iter().filter(|(_, own)| is_here(own)));
         let mut steps = (self.paths.iter())
@@ -484,7 +483,7 @@ impl<'m> Columns<'m> {
                 Some(_) => Scope::Top,
                 None => scope,
             },
-            weight,
+            weight: weight.unwrap_or(Weight::Diagnostic),
             mapped: here.iter().map(|(role, _)| *role).collect(),
             rank: 1 + u8::from(is_standard) + 2 * u8::from(here.iter().any(|it| it.1 == path)),
             role: role.map(|it| if is_replaced(&it) { Role::Ignore } else { it }),

@@ -137,7 +137,7 @@ impl Ledger {
                 (_, Packed::FALSE) => {
                     field.column.side != Side::Record && !field.is_answer() || role.is_some()
                 }
-                (None, value) if value.as_int().is_some() => false,
+                (None, it) if it.as_int().is_some() && field.column.weight != Weight::Span => false,
                 (_, value) => record.is_zero(value),
             };
             let may_count =
@@ -156,7 +156,11 @@ impl Ledger {
             usage.is_telling || column.weight == Weight::Bearing,
         );
         let is_bound = usage.bond.is_shared && !usage.bond.is_broken;
+        let is_asked = column.side == Side::Invocation || column.scope == Scope::Input;
         match updates == self.totals[0] {
+            _ if column.weight == Weight::Span => {
+                queries > 0 || !is_asked && self.totals == [updates, 0]
+            }
             true if queries > 0 => !usage.varies || is_bound,
             // One number in all updates, and in no query, may be their lifetime.
             true if self.totals[1] > 0 && usage.first.and_then(Packed::as_int) > Some(0) => false,
@@ -188,11 +192,7 @@ impl Ledger {
     /// Returns the paths of the unused fields.
     pub(crate) fn paths(&self, columns: &[Column]) -> Vec<String> {
         let all = columns.iter().zip(&self.usages);
-        sorted(
-            all.filter(|(column, usage)| {
-                usage.first.is_some() && column.weight > Weight::Diagnostic
-            }),
-        )
+        sorted(all.filter(|(column, usage)| usage.first.is_some() && column.weight > Weight::Span))
     }
 
     /// Returns the paths of the fields that behave as one with this role would.
@@ -203,7 +203,7 @@ impl Ledger {
             .zip(&self.usages)
             .filter(|(column, usage)| match role {
                 Role::Time => usage.steps_back && usage.advances,
-                _ if usage.first.is_none() || column.weight == Weight::Diagnostic => false,
+                _ if usage.first.is_none() || column.weight <= Weight::Span => false,
                 Role::Key if usage.is_telling || column.weight == Weight::Bearing => false,
                 Role::Key if column.side == Side::Record => !self.is_irrelevant(column),
                 Role::Key => asks(column) && usage.varies && !usage.changes,
@@ -280,7 +280,7 @@ impl Usage {
         facts: Facts,
         events: &Events,
     ) {
-        let Field { column, value } = field;
+        let (Field { column, value }, place) = (field, (entry.file, entry.line));
         let (is_ok, text) = (entry.kind == EventType::Ok, events.text(value));
         if self.first.is_none() {
             self.is_telling = value.as_bool().is_some()
@@ -289,7 +289,8 @@ impl Usage {
         self.varies |= *self.first.get_or_insert(value) != value;
         self.counts[usize::from(facts.is_query)] += usize::from(is_ok);
         self.bare_cases += usize::from(facts.is_bare_cas);
-        let is_open = column.weight >= Weight::Unknown || role.is_some();
+        let is_open =
+            !matches!(column.weight, Weight::Diagnostic | Weight::Remark) || role.is_some();
         let bond = &mut self.bond;
         if is_open && !bond.is_broken && !entry.key.is_nil() {
             let known = *(bond.values.entry(entry.key)).or_insert((value, facts.is_query));
@@ -303,11 +304,7 @@ impl Usage {
         match facts.is_query {
             // A record may explain its unknown outcome in any words.
             _ if !is_ok && is_prose && column.weight < Weight::Bearing => {}
-            false if may_decide => drop(self.update.get_or_insert((
-                (entry.file, entry.line),
-                entry.f,
-                role,
-            ))),
+            false if may_decide => _ = self.update.get_or_insert((place, entry.f, role)),
             _ if may_decide && !value.is_nil() || is_ok && text.is_some_and(is_bad_news) => {
                 self.doubted.push(facts.number)
             }

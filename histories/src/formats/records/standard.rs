@@ -136,13 +136,10 @@ pub(super) fn review(
 
 /// Refuses a history that has not been mapped, if a field that was left out may bear on its updates.
 pub(super) fn accept(history: History, format: Format, mapping: &Mapping) -> Read {
+    let of_clients = history.events.len() - history.events.nemesis.len();
     let is_open = |extra: &&Extra| match history.has_invocations() {
-        _ if history.header.run.is_some()
-            || extra.count == clients_events(&history) && !extra.varies =>
-        {
-            false
-        }
-        true if !extra.is_asked => false,
+        _ if history.header.run.is_some() || extra.count == of_clients && !extra.varies => false,
+        true if !extra.asked[0] => false,
         _ => bears(extra, is_jepsens(&history, format)),
     };
     if let Some(Extra { name, .. }) = extras(&history, mapping).map(|it| it.0).find(is_open) {
@@ -191,10 +188,6 @@ fn extras<'a>(
     extras.map(|extra| (extra, names::known(&extra.name, Scope::Event).role))
 }
 
-fn clients_events(history: &History) -> usize {
-    history.events.len() - history.events.nemesis.len()
-}
-
 /// Tests of Jepsen add what they like, and its checkers read none of it.
 fn is_jepsens(history: &History, format: Format) -> bool {
     let (has_nemesis, is_numbered) = (
@@ -212,14 +205,14 @@ fn is_jepsens(history: &History, format: Format) -> bool {
 /// Returns true if a field of a request may be a condition, a lifetime or a token.
 fn bears(extra: &Extra, is_jepsens: bool) -> bool {
     let role = names::known(&extra.name, Scope::Event).role;
+    // What writes ask for and queries do not is none of Jepsen's extras.
+    let is_excused = is_jepsens && !matches!(extra.asked, [_, true, false]);
     role.is_some_and(|role| role.is_qualifier() && role != Role::From)
-        || !is_jepsens && Weight::is_lifetime_in_request(&extra.name)
-        || Weight::of(&extra.name)
-            > if is_jepsens || role.is_some() {
-                Weight::Unknown
-            } else {
-                Weight::Remark
-            }
+        || match Weight::of(&extra.name) {
+            Weight::Span => !is_excused && !extra.asked[2],
+            Weight::Unknown => !is_excused && role.is_none(),
+            weight => weight == Weight::Bearing,
+        }
 }
 
 /// Returns true if an `ok` has an error such as `timeout`, or that of a `cas` one such as `mismatch`.
@@ -255,14 +248,14 @@ fn may_lack_fields(history: &History, format: Format, mapping: &Mapping) -> bool
     };
     is_json && is_paired && !is_jepsens && has_doubtful_success(history)
         || extras(history, mapping).any(|(extra, role)| match role {
-            _ if is_paired && extra.is_asked && bears(extra, is_jepsens) => true,
+            _ if is_paired && extra.asked[0] && bears(extra, is_jepsens) => true,
             Some(Role::Token | Role::Owner) if is_paired && events.symbol("acquire").is_some() => {
                 true
             }
             None | Some(Role::Ignore) if is_jepsens => false,
             // A field such as `elapsed` or `meta` may hold the times.
             None | Some(Role::Ignore) if may_be_joined() => true,
-            None if Weight::of(&extra.name) == Weight::Diagnostic => false,
+            None if Weight::of(&extra.name) <= Weight::Span => false,
             Some(Role::Ignore | Role::Node) => false,
             Some(Role::Id | Role::Index) if events.is_timed() => false,
             _ if is_json && is_paired => true,

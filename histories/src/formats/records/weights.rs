@@ -7,6 +7,8 @@ use super::names::is_in;
 pub(crate) enum Weight {
     /// It says how, when or where an operation ran, as `latency_ms` and `traceId` do.
     Diagnostic,
+    /// A length of time. It is a latency or a setting if queries have it too, and else may be a lifetime.
+    Span,
     /// It is no condition, but may be the key, result or error that a log seems to lack.
     Remark,
     Unknown,
@@ -16,7 +18,7 @@ pub(crate) enum Weight {
 
 /// The first list with a word of the name decides. The words after the bar are also found in names
 /// such as `time_to_live` and `read_index`, so they count only if all others are listed too.
-const WORDS: [(Weight, &str); 3] = [
+const WORDS: [(Weight, &str); 4] = [
     (
         Weight::Bearing,
         "if unless only cond condition conditional precondition guard match expect expected prev \
@@ -25,14 +27,15 @@ const WORDS: [(Weight, &str); 3] = [
          lifespan keep retention until ephemeral token fence fencing epoch prefix range limit del \
          delete remove mode flags live|",
     ),
+    (Weight::Span, "|duration dur timeout"),
     (
         Weight::Diagnostic,
         "latency elapsed took rtt trace traceid traceparent span spanid correlation opid requestid \
          reqid attempt attempts retry retries retried tries redirect redirects redirected hops node \
          nodeid server served host hostname addr address endpoint port peer replica leader via seed \
          test scenario thread pid tid goroutine note remark comment logger caller nemesis \
-         coordinator contacted conn connection|duration dur time timestamp ts wall mono clock date \
-         timezone tz timeout seq seqno seqnum sequence region zone term bytes size metadata level \
+         coordinator contacted conn connection|time timestamp ts wall mono clock date \
+         timezone tz seq seqno seqnum sequence region zone term bytes size metadata level \
          line func function module header",
     ),
     (
@@ -49,11 +52,6 @@ const FILLERS: &str = "ns us ms s sec secs seconds millis micros nanos unix utc 
                        event log raft commit applied value payload local rel relative";
 
 impl Weight {
-    /// A request cannot know how long it will take, so its `duration` is no latency.
-    pub(crate) fn is_lifetime_in_request(name: &str) -> bool {
-        name.to_lowercase().starts_with("duration")
-    }
-
     /// Weighs a name such as `if_match`, `raftTerm` or `X-Trace-ID`.
     pub(crate) fn of(name: &str) -> Weight {
         let (mut spaced, mut is_after_lower) = (String::new(), false);
