@@ -11,6 +11,7 @@ pub(crate) mod coverage;
 pub(crate) mod crashes;
 pub(crate) mod diagnosis;
 mod failed_writes;
+pub(crate) mod growth;
 pub(crate) mod judgement;
 pub(crate) mod live;
 mod losses;

@@ -20,6 +20,7 @@ pub(crate) mod stall;
 #[cfg(test)]
 mod tests;
 pub(crate) mod timings;
+pub(crate) mod usage;
 pub(crate) mod versions;
 pub(crate) mod watch;
 

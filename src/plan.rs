@@ -13,6 +13,7 @@ mod explored;
 pub(crate) mod for_maelstrom;
 pub(crate) mod format;
 pub(crate) mod groups;
+pub(crate) mod growth;
 pub(crate) mod images;
 mod inputs;
 pub(crate) mod lacks;

@@ -7,6 +7,7 @@ mod clock;
 pub(crate) mod colour;
 pub(crate) mod context;
 pub(crate) mod diagnosis;
+pub(crate) mod growth;
 pub(crate) mod html;
 pub(crate) mod json;
 pub(crate) mod lamport;

@@ -9,6 +9,7 @@ mod draw;
 mod elections;
 mod failpoints;
 mod files;
+mod growth;
 mod holders;
 mod logs;
 mod members;
@@ -376,6 +377,10 @@ scenarios! {
     HungLeaderDisk = "hung-leader-disk", disks::hung_leader_disk,
         with [SlowFsync] and [], nodes 3..=ANY,
         load Any, aim FaultTookEffect;
+    /// Quiet rounds of reconnections, elections and snapshots on fixed keys show what keeps growing.
+    Growth = "growth", growth::growth,
+        with [Pause, Partition] and [], nodes 3..=ANY,
+        load Writes, aim LeaderChanged;
 }
 
 impl Scenario {

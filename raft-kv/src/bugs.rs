@@ -6,6 +6,7 @@
 
 mod durability;
 mod elections;
+mod growth;
 mod membership;
 mod positions;
 mod reads;
@@ -145,10 +146,16 @@ pub enum Bug {
     RenewalKeepsDeadline,
     /// A conditional delete is decided when it is proposed.
     DeleteChecksOutsideLog,
+    /// The log is never compacted.
+    NeverCompact,
+    /// The socket of a broken connection to a peer stays open.
+    LeakSocket,
+    /// Client sessions are kept for ever.
+    SessionsNeverExpire,
 }
 
 /// The property that a bug violates: a safety property from figure 3 of the paper, a guarantee to
-/// clients, or liveness.
+/// clients, liveness, or a bound.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Property {
     /// At most one leader in a term.
@@ -167,6 +174,8 @@ pub enum Property {
     Liveness,
     /// Every transaction takes effect atomically, between its invocation and its completion.
     StrictSerializability,
+    /// Under a steady load on fixed keys, a node's use of memory, descriptors and disk levels off.
+    BoundedResources,
 }
 
 impl Property {
@@ -181,6 +190,7 @@ impl Property {
             Property::Linearizability => "linearizability",
             Property::Liveness => "liveness",
             Property::StrictSerializability => "strict serializability",
+            Property::BoundedResources => "bounded resources",
         }
     }
 }
@@ -207,7 +217,7 @@ struct Facts {
     recipe: Recipe,
 }
 
-const CATALOGUE: [&[Facts]; 10] = [
+const CATALOGUE: [&[Facts]; 11] = [
     elections::FACTS,
     replication::FACTS,
     durability::FACTS,
@@ -218,6 +228,7 @@ const CATALOGUE: [&[Facts]; 10] = [
     positions::FACTS,
     transactions::FACTS,
     store::FACTS,
+    growth::FACTS,
 ];
 
 impl Bug {
@@ -290,6 +301,7 @@ impl Bug {
             | ChangeWithoutNoop
             | OverlappingChanges
             | RemovedLeaderCountsItself => "--faults kill,partition,member-change",
+            NeverCompact | LeakSocket | SessionsNeverExpire => "--scenarios growth",
             _ => "--workload register",
         }
     }
@@ -302,6 +314,7 @@ impl Bug {
             Bug::PositionOfBatch | Bug::PositionInOwnTerm | Bug::PositionOfKey => Some("positions"),
             _ => match self.breaks() {
                 Property::Liveness => None,
+                Property::BoundedResources => Some("bounds"),
                 Property::StrictSerializability => Some("list-append"),
                 _ => Some("linearizability"),
             },

@@ -11,7 +11,9 @@ use basics::Error;
 use clap::Parser;
 
 use crate::bugs::Bug;
+use crate::kv::SessionLimits;
 use crate::raft::{Name, Reads};
+use crate::replica::Retention;
 use crate::server::{self, Settings};
 use crate::storage::LogFormat;
 use crate::transport;
@@ -72,6 +74,17 @@ pub struct Args {
     #[arg(long, value_name = "N", default_value_t = 1000,
         value_parser = clap::value_parser!(u64).range(1..))]
     snapshot_entries: u64,
+
+    /// Keep at most this many client sessions. A client that loses its session while it retries may
+    /// have its request applied twice.
+    #[arg(long, value_name = "N", default_value_t = SessionLimits::default().count_max,
+        value_parser = clap::builder::RangedU64ValueParser::<usize>::new().range(1..))]
+    sessions_max: usize,
+
+    /// Drop a client's session after this many milliseconds without use.
+    #[arg(long, value_name = "MS", default_value_t = SessionLimits::default().idle_ms,
+        value_parser = clap::value_parser!(u64).range(1..))]
+    session_idle_ms: u64,
 
     /// The transport between nodes: tcp, or udp for one datagram per message.
     #[arg(long, value_name = "NAME", default_value = "tcp")]
@@ -137,10 +150,12 @@ fn open_trace() -> Result<File, String> {
 }
 
 /// The options that tune a node, as opposed to those that place it in a cluster.
-const OPTIONS: [&str; 8] = [
+const OPTIONS: [&str; 10] = [
     "heartbeat-ms",
     "election-ms",
     "snapshot-entries",
+    "sessions-max",
+    "session-idle-ms",
     "transport",
     "reads",
     "log-format",
@@ -236,7 +251,13 @@ fn settings(args: Args) -> basics::Result<Settings> {
         bugs: args.bug.into_iter().collect(),
         heartbeat_ms: args.heartbeat_ms,
         election_ms: args.election_ms,
-        snapshot_entries: args.snapshot_entries,
+        retention: Retention {
+            snapshot_entries: args.snapshot_entries,
+            sessions: SessionLimits {
+                count_max: args.sessions_max,
+                idle_ms: args.session_idle_ms,
+            },
+        },
         transport: args.transport,
         reads: args.reads,
     })

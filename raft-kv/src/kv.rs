@@ -22,10 +22,23 @@ pub(crate) use leases::Timers;
 pub use ranges::{Range, Swap};
 pub use transactions::{Step, Transaction};
 
-/// The maximum number of sessions. Beyond it, the least recently used in log order is evicted.
-const SESSIONS_MAX: usize = 10_000;
-/// How long an idle session is kept, in log time. A client must not retry a request any later.
-const SESSION_EXPIRES_MS: u64 = 3_600_000;
+/// When sessions are dropped. All nodes of a cluster need the same limits.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct SessionLimits {
+    /// The maximum number of sessions. Beyond it, the least recently used in log order is evicted.
+    pub count_max: usize,
+    /// How long an idle session is kept, in log time. A client must not retry a request any later.
+    pub idle_ms: u64,
+}
+
+impl Default for SessionLimits {
+    fn default() -> Self {
+        SessionLimits {
+            count_max: 10_000,
+            idle_ms: 3_600_000,
+        }
+    }
+}
 
 /// A client's command and its session.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -128,6 +141,7 @@ pub struct Kv {
     /// The write time of each value. Only `LastWriteWinsClock` uses it.
     written_ms: BTreeMap<String, u64>,
     leases: BTreeMap<u64, Lease>,
+    limits: SessionLimits,
 }
 
 /// A stored value.
@@ -154,8 +168,8 @@ struct Session {
 }
 
 impl Session {
-    fn is_expired(&self, time_ms: u64) -> bool {
-        time_ms.saturating_sub(self.used_at_ms) >= SESSION_EXPIRES_MS
+    fn is_expired(&self, time_ms: u64, limits: SessionLimits) -> bool {
+        time_ms.saturating_sub(self.used_at_ms) >= limits.idle_ms
     }
 }
 
@@ -186,6 +200,16 @@ pub(crate) struct Place {
 }
 
 impl Kv {
+    /// Sets the limits on sessions, which a snapshot does not hold.
+    pub(crate) fn with_limits(self, limits: SessionLimits) -> Kv {
+        Kv { limits, ..self }
+    }
+
+    /// Returns the number of sessions.
+    pub fn sessions(&self) -> usize {
+        self.sessions.len()
+    }
+
     /// The value of a key.
     pub(crate) fn get(&self, key: &str) -> Option<&str> {
         self.values.get(key).map(|held| held.value.as_str())
@@ -245,7 +269,7 @@ impl Kv {
         // lost reply.
         if !bugs.has(Bug::ApplyTwiceOnRetry)
             && let Some(known) = self.sessions.get(&session)
-            && !known.is_expired(place.time_ms)
+            && !known.is_expired(place.time_ms, self.limits)
             && number <= known.number
         {
             let same = number == known.number;
@@ -317,7 +341,7 @@ impl Kv {
     fn expire_sessions(&mut self, time_ms: u64) {
         while let Some((&index, &session)) = self.sessions_by_use.first_key_value() {
             let known = self.sessions.get(&session);
-            if known.is_some_and(|known| !known.is_expired(time_ms)) {
+            if known.is_some_and(|known| !known.is_expired(time_ms, self.limits)) {
                 break;
             }
             self.sessions_by_use.remove(&index);
@@ -339,7 +363,7 @@ impl Kv {
             self.sessions_by_use.remove(&before.used_at_index);
         }
         self.sessions_by_use.insert(index, session);
-        while self.sessions.len() > SESSIONS_MAX {
+        while self.sessions.len() > self.limits.count_max {
             let Some((_, oldest)) = self.sessions_by_use.pop_first() else {
                 break;
             };
@@ -420,6 +444,7 @@ impl Kv {
             sessions_by_use: by_use,
             written_ms,
             leases,
+            limits: SessionLimits::default(),
         })
     }
 }

@@ -379,7 +379,10 @@ impl Raft {
             members,
             data,
         }));
-        self.drop_log(index.saturating_sub(entries_kept));
+        // Bug: the log grows for ever, in memory and on disk.
+        if !self.config.bugs.has(Bug::NeverCompact) {
+            self.drop_log(index.saturating_sub(entries_kept));
+        }
         self.write_snapshot();
         self.note(format!("took a snapshot at {index}"));
         // `InstallRollsBack` needs snapshots in flight, so send each one to every follower.

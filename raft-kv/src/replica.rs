@@ -7,7 +7,8 @@ use std::sync::Arc;
 
 use crate::bugs::{Bug, Bugs};
 use crate::kv::{
-    Command, Kv, Outcome, Place, Range, Request, RequestNumber, Step, Timers, Transaction,
+    Command, Kv, Outcome, Place, Range, Request, RequestNumber, SessionLimits, Step, Timers,
+    Transaction,
 };
 use crate::raft::{
     Actions, ChangeRefused, Config, Entry, MemberChange, Message, Name, Payload, Raft, Recovered,
@@ -119,6 +120,15 @@ enum Read {
     },
 }
 
+/// How much of its past a replica keeps.
+#[derive(Debug, Clone, Copy)]
+pub struct Retention {
+    /// The number of entries between snapshots.
+    pub snapshot_entries: u64,
+    /// When sessions are dropped.
+    pub sessions: SessionLimits,
+}
+
 /// One replica.
 #[derive(Debug)]
 pub struct Replica {
@@ -128,6 +138,7 @@ pub struct Replica {
     bugs: Bugs,
     /// The number of entries between snapshots.
     snapshot_entries: u64,
+    sessions: SessionLimits,
     /// The wall-clock time.
     wall_ms: u64,
     /// How many more entries may be applied before the next tick.
@@ -158,15 +169,23 @@ impl Replica {
         traces: bool,
         config: Config,
         recovered: Recovered,
-        snapshot_entries: u64,
+        retention: Retention,
         time: Time,
     ) -> Result<Replica, BadState> {
         let bugs = config.bugs;
         // The bug shows when a snapshot covers requests that clients may still repeat.
         const FEW_ENTRIES: u64 = 20;
         let snapshot_entries = match bugs.has(Bug::SnapshotForgetsSessions) {
-            true => snapshot_entries.min(FEW_ENTRIES),
-            false => snapshot_entries.max(1),
+            true => retention.snapshot_entries.min(FEW_ENTRIES),
+            false => retention.snapshot_entries.max(1),
+        };
+        // Bug: every client that has ever written stays in the state, and in each snapshot.
+        let sessions = match bugs.has(Bug::SessionsNeverExpire) {
+            true => SessionLimits {
+                count_max: usize::MAX,
+                idle_ms: u64::MAX,
+            },
+            false => retention.sessions,
         };
         let mut raft = Raft::new(config, recovered, time);
         if traces {
@@ -176,10 +195,11 @@ impl Replica {
             started_at: raft.snapshot_index(),
             applied_in: BTreeMap::new(),
             raft,
-            kv: Kv::default(),
+            kv: Kv::default().with_limits(sessions),
             timers: Timers::default(),
             bugs,
             snapshot_entries,
+            sessions,
             wall_ms: time.wall_ms,
             apply_budget: u64::MAX,
             ready: Vec::new(),
@@ -420,10 +440,11 @@ impl Replica {
     /// Applies committed entries and answers the calls that waited for them.
     fn settle(&mut self) -> Result<(), BadState> {
         if let Some(snapshot) = self.raft.take_restored() {
-            self.kv = Kv::from_bytes(&snapshot.data).map_err(|error| BadState {
+            let kv = Kv::from_bytes(&snapshot.data).map_err(|error| BadState {
                 index: snapshot.index,
                 cause: error.to_string(),
             })?;
+            self.kv = kv.with_limits(self.sessions);
             // The snapshot may cover the entries of pending calls, so their results are unknown.
             let skipped = std::mem::take(&mut self.changes).into_values();
             self.answers
@@ -557,7 +578,7 @@ impl Replica {
             if self.bugs.has(Bug::SnapshotForgetsSessions)
                 && let Ok(kv) = Kv::from_bytes(&data)
             {
-                self.kv = kv;
+                self.kv = kv.with_limits(self.sessions);
             }
             // Some entries stay for followers that are a little behind.
             self.raft.compact(data, self.snapshot_entries / 2);

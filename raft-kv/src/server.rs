@@ -23,7 +23,7 @@ use tokio::time::MissedTickBehavior;
 use crate::bugs::Bugs;
 use crate::invariants::Invariants;
 use crate::raft::{Config, Members, Message, Name, Raft, Reads, Role, TICK_MS, Time};
-use crate::replica::{Answer, BadState, Call, Indexes, Output, Replica};
+use crate::replica::{Answer, BadState, Call, Indexes, Output, Replica, Retention};
 use crate::storage::{LogFormat, Storage, StorageError};
 use crate::transport::{self, Tcp, Transport, Udp};
 
@@ -55,8 +55,8 @@ pub(crate) struct Settings {
     pub heartbeat_ms: u64,
     /// The shortest election timeout; the longest is twice that.
     pub election_ms: u64,
-    /// The number of entries between snapshots.
-    pub snapshot_entries: u64,
+    /// When the log is compacted, and sessions are dropped.
+    pub retention: Retention,
     /// The transport between nodes.
     pub transport: transport::Kind,
     /// How a leader confirms its leadership for reads.
@@ -157,10 +157,10 @@ async fn start(
         trace.is_some(),
         config,
         recovered,
-        settings.snapshot_entries,
+        settings.retention,
         now(started),
     )?;
-    let (transport, arrivals) = connect(settings.transport, for_peers, peers_address).await?;
+    let (transport, arrivals) = connect(&settings, for_peers, peers_address).await?;
     let invariants = asserts.then(|| Invariants::new(replica.raft()));
     let (calls, called) = mpsc::channel(CALLS_QUEUED_MAX);
     let node = Rc::new(Node {
@@ -210,13 +210,13 @@ async fn listen(address: SocketAddr, whom: &'static str) -> Result<TcpListener, 
 
 /// Starts the transport and returns it with the receiver for incoming messages.
 async fn connect(
-    kind: transport::Kind,
+    settings: &Settings,
     listener: TcpListener,
     address: SocketAddr,
 ) -> Result<(Box<dyn Transport>, mpsc::Receiver<Message>), ServerError> {
-    Ok(match kind {
+    Ok(match settings.transport {
         transport::Kind::Tcp => {
-            let (tcp, arrivals) = Tcp::new(listener, address);
+            let (tcp, arrivals) = Tcp::new(listener, address, settings.bugs);
             (Box::new(tcp), arrivals)
         }
         transport::Kind::Udp => {
@@ -227,7 +227,7 @@ async fn connect(
                 whom,
                 cause,
             })?;
-            let (udp, arrivals) = Udp::new(socket, listener, address);
+            let (udp, arrivals) = Udp::new(socket, listener, address, settings.bugs);
             (Box::new(udp), arrivals)
         }
     })

@@ -17,6 +17,7 @@ pub(crate) mod analyses;
 pub(crate) mod assertions;
 pub(crate) mod assumptions;
 pub(crate) mod availability;
+pub(crate) mod bounds;
 pub(crate) mod checkpoints;
 pub(crate) mod crash_image;
 pub(crate) mod digests;
@@ -72,6 +73,7 @@ pub(super) const ALL: &[Checker] = &[
     idle::CHECK,
     pre_vote::CHECK,
     checkpoints::CHECK,
+    bounds::CHECK,
     failover::CHECK,
     availability::CHECK,
     linearizability::CHECK,

@@ -50,6 +50,9 @@ pub struct Plan {
     /// Whether the nodes' stacks are taken at the end even if no node is stuck.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) stacks: bool,
+    /// Whether the run is of the scenario `growth`, so that growth is judged and `quiet_bounds` apply.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) seeks_growth: bool,
     /// How the history is recorded.
     pub history_format: HistoryFormat,
     /// The network between the nodes.
@@ -367,6 +370,7 @@ impl Default for Plan {
             sandbox: SandboxMode::Auto,
             disk_faults: false,
             stacks: false,
+            seeks_growth: false,
             disk: DiskModel::Strict,
             history_format: HistoryFormat::Jsonl,
             network: NetworkPlan::default(),

@@ -94,7 +94,7 @@ impl Plan {
         if is_explicit {
             refuse_rhythm(args)?;
         } else {
-            scenarios::overlay(&mut plan, args)?;
+            scenarios::overlay(&mut plan, args, time_ms)?;
         }
         if !is_explicit && (!from_file || schedule_inputs != self::schedule_inputs(&plan)) {
             // Discard the stale schedule and validate the rest before generating a new one.

@@ -427,10 +427,14 @@ pub(crate) enum NoScenarios {
     Rhythm,
 }
 
-/// Returns the scenarios that can be drawn freely. The tour of crash images needs a run of its own.
+/// Returns the scenarios that can be drawn freely. The tour of crash images and `growth` need a run of their own.
 pub(crate) fn built_in() -> impl Iterator<Item = Scenario> {
-    (Scenario::ALL.iter().copied())
-        .filter(|scenario| !matches!(scenario, Scenario::Custom | Scenario::CrashImages))
+    (Scenario::ALL.iter().copied()).filter(|scenario| {
+        !matches!(
+            scenario,
+            Scenario::Custom | Scenario::CrashImages | Scenario::Growth
+        )
+    })
 }
 
 /// The scenarios that `--scenarios` names; `None` if it has `all`. `Custom` stands for its files.
@@ -490,7 +494,11 @@ pub(crate) fn refuse_unplayable(
 }
 
 /// Applies `--scenarios` and `--election-timeout`. The profile `explore` means all scenarios.
-pub(super) fn overlay(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError> {
+pub(super) fn overlay(
+    plan: &mut Plan,
+    args: &PlanArgs,
+    time_ms: Option<u64>,
+) -> Result<(), PlanError> {
     let typed = &args.scenarios;
     let explores = args.profile.as_deref() == Some(Profile::Explore.name());
     let Some(text) = typed.scenarios.as_deref().or(explores.then_some("all")) else {
@@ -507,6 +515,7 @@ pub(super) fn overlay(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError>
         return Ok(());
     };
     let named = named(text)?;
+    plan.seeks_growth = false;
     if named.as_ref().is_some_and(BTreeSet::is_empty) {
         plan.faults.scenarios = None;
         return Ok(());
@@ -551,6 +560,13 @@ pub(super) fn overlay(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError>
             return Ok(());
         }
     }
+    if let Some(named) = named.as_ref().filter(|it| it.contains(&Scenario::Growth)) {
+        if named.len() > 1 {
+            return Err(PlanError::new("the scenario growth needs a run of its own")
+                .with_hint("name it alone, or use `whitewater campaign`"));
+        }
+        plan.seek_growth(args)?;
+    }
     let sources = scenario_files::read_all(text)?;
     sources.iter().try_for_each(|source| source.check(plan))?;
     refuse_unplayable(plan, args, named.as_ref(), &[plan.system.main_count()])?;
@@ -558,6 +574,9 @@ pub(super) fn overlay(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError>
         PlanError::new(format!("scenarios need the election timeout of {}", definition.name))
             .with_hint("--election-timeout 1s, or [timing] in its definition; `whitewater campaign` measures it")
     })?;
+    if plan.seeks_growth {
+        plan.duration_ms = time_ms.unwrap_or(super::growth::duration_ms(timing));
+    }
     let required = named.is_some();
     let mut among = named.unwrap_or_else(|| plan.fitting_scenarios());
     among.extend(sources.first().map(|_| Scenario::Custom));

@@ -121,9 +121,10 @@ impl<'a> View<'a> {
             let runs = amount(summary.abandoned, "run");
             format!("not counted: {runs} that the campaign's end stopped without a verdict")
         }));
+        let mut measured = Vec::from_iter(timings::measured(summary));
+        measured.extend(super::growth::of_campaign(summary, &mut warnings));
         let slower = timings::slower(summary);
         warnings.splice(0..0, slower.clone());
-        let measured = Vec::from_iter(timings::measured(summary));
         View {
             gaps: summary
                 .problems

@@ -30,6 +30,7 @@ use super::proof::still_holds;
 use crate::judge::checks::raft::Rulings;
 use crate::judge::coverage::coverage;
 use crate::judge::diagnosis::{Diagnosis, Scene};
+use crate::judge::growth::Resources;
 use crate::judge::timings::Timings;
 use crate::judge::violations::Violations;
 use crate::judge::{accepted, parts};
@@ -163,6 +164,7 @@ impl Page<'_> {
             folder.and_then(|it| deterministic::messages(facts, it, span_ns())),
             Some(tables::checks(facts, self.report, shown)),
             (self.timings.and_then(super::timings::of_run)).map(|it| it.markup()),
+            Resources::of(self.history).map(|it| super::growth::of_run(&it).markup()),
             is_run.then(|| self.cluster(facts)),
         ]
     }

@@ -10,6 +10,7 @@ use serde::Serialize;
 use crate::judge::coverage::KindCoverage;
 use crate::judge::crashes::CrashCount;
 use crate::judge::diagnosis::{Cause, Diagnosis, diagnose};
+use crate::judge::growth::Resources;
 use crate::judge::judgement::Judged;
 use crate::judge::obligations::Account;
 use crate::judge::outcome::Outcome;
@@ -56,6 +57,9 @@ pub(crate) struct Document<'a> {
     /// The crashes and other exits of its nodes.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     crashes: Vec<CrashCount>,
+    /// What its nodes used, and what kept growing.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    resources: Option<Resources>,
     /// The operations by type, for the history of a run.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub operation_types: Vec<OperationType>,
@@ -126,6 +130,7 @@ impl<'a> Document<'a> {
             checks_off: Vec::new(),
             obligations: Vec::new(),
             crashes: Vec::new(),
+            resources: None,
             operation_types: Vec::new(),
             timings: judged.timings.as_ref().map(Into::into),
             faults: &judged.coverage,
@@ -156,6 +161,7 @@ impl<'a> Document<'a> {
                 .map_or_else(Vec::new, |_| Account::all(self.checks)),
             checks_off: OffChecks::besides(self.checks, history),
             crashes: CrashCount::of(history),
+            resources: Resources::of(history),
             operation_types: by_type(history),
             versions: versions(history),
             transactions: violation.map_or_else(Vec::new, |it| it.transactions),
@@ -189,6 +195,7 @@ impl<'a> Document<'a> {
                 checks_off: Vec::new(),
                 obligations: Vec::new(),
                 crashes: Vec::new(),
+                resources: None,
                 operation_types: Vec::new(),
                 timings: None,
                 faults: &[],

@@ -9,10 +9,11 @@ use checkers::results::{Check, Report};
 use histories::History;
 
 use super::screen::{Extent, Passage, Rank};
-use super::{diagnosis, messages, operations, proof};
+use super::{diagnosis, growth, messages, operations, proof};
 use crate::judge::accepted;
 use crate::judge::coverage::KindCoverage;
 use crate::judge::crashes::{CrashCount, Standing};
+use crate::judge::growth::Resources;
 use crate::judge::judgement::Judged;
 use crate::judge::obligations::Account;
 use crate::notes::Note;
@@ -184,6 +185,8 @@ fn statistics(
     text.push_str(&version_lines(&versions(history)));
     let timings = judged.timings.as_ref().and_then(super::timings::of_run);
     text.extend(timings.map(|it| it.text()));
+    let quiet = Resources::of(history).filter(|it| it.growth.is_some());
+    text.extend(quiet.map(|it| growth::of_run(&it).text()));
     let messages = messages::lines(judged.messages.as_ref());
     if !messages.is_empty() {
         let _ = write!(text, "\n{messages}");
@@ -240,7 +243,7 @@ pub(crate) fn not_tried(unavailable: &[UnavailableFault]) -> Option<String> {
 }
 
 /// Returns what a reader of the headline alone would miss: the obligations that a valid run had no
-/// means to discharge, and the crashes and sanitizer reports that are no violation.
+/// means to discharge, and the crashes and sanitizer reports that are no violation, and growth.
 pub(crate) fn reservations(report: &Report, history: &History) -> Vec<String> {
     const CRASHES_MAX: usize = 5;
     let is_valid_run = report.verdict == Verdict::Valid && history.header.run.is_some();
@@ -253,6 +256,7 @@ pub(crate) fn reservations(report: &Report, history: &History) -> Vec<String> {
         .filter(|crash| (Standing::Logged..=Standing::RestartPolicy).contains(&crash.standing));
     waived
         .chain(crashes.take(CRASHES_MAX).map(|crash| crash.to_string()))
+        .chain(Resources::of(history).iter().flat_map(growth::warnings))
         .collect()
 }
 

@@ -44,6 +44,8 @@ pub(crate) struct Clients<'a> {
     count: u32,
     /// The process of the first client. It is a multiple of `count`.
     first_process: AtomicU64,
+    /// How often all clients were told to go on as new processes.
+    renewals: AtomicU64,
     signal: Signal,
     polls: Polls,
     recorder: &'a Recorder,
@@ -103,6 +105,7 @@ impl<'a> Clients<'a> {
             load,
             count: u32::try_from(plan.workload.clients).unwrap_or(u32::MAX),
             first_process: AtomicU64::default(),
+            renewals: AtomicU64::default(),
             signal,
             polls: Polls::default(),
             recorder,
@@ -123,6 +126,14 @@ impl<'a> Clients<'a> {
             own_read_error: OnceLock::new(),
             resting: AtomicU64::default(),
             done_reading: AtomicU64::default(),
+        }
+    }
+
+    /// In the scenario `growth`, lets each client go on as a new process. What a system keeps for each
+    /// client that it has ever seen then adds up.
+    pub(crate) fn renew_processes(&self) {
+        if self.plan.seeks_growth && self.plan.has_independent_operations() {
+            self.renewals.fetch_add(1, Ordering::Relaxed);
         }
     }
 

@@ -10,4 +10,5 @@ pub(crate) mod outages;
 pub(crate) mod readiness;
 pub(crate) mod replicas;
 pub(crate) mod starts;
+pub(crate) mod usage;
 mod versions;

@@ -12,6 +12,7 @@ mod failure;
 pub(crate) mod file;
 pub(crate) mod folders;
 mod grouping;
+pub(crate) mod growth;
 pub(crate) mod killed;
 mod measure;
 pub(crate) mod night;

@@ -123,6 +123,7 @@ pub(crate) fn join(parts: Vec<Summary>) -> Summary {
         all.against = all.against.or(part.against);
         all.against_began = all.against_began.or(part.against_began);
         all.against_timings.extend(part.against_timings);
+        all.earlier_resources.extend(part.earlier_resources);
         all.cells.extend(part.cells);
         all.runs.extend(part.runs);
         all.inherit(part.inherited);

@@ -14,6 +14,7 @@ use crate::exit::Exit;
 use crate::judge::coverage::aims::{Aims, Played};
 use crate::judge::crashes::{CrashCount, Standing};
 use crate::judge::diagnosis::{Diagnosis, other_violations};
+use crate::judge::growth::Resources;
 use crate::judge::judgement::{lacking_besides_overlap, lacking_kinds};
 use crate::judge::obligations::{Account, Status};
 use crate::judge::outcome::Outcome;
@@ -125,6 +126,9 @@ pub(crate) struct RunSummary {
     /// The crashes and other exits of its nodes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) crashes: Vec<CrashCount>,
+    /// What its nodes used, and what kept growing.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) resources: Option<Resources>,
     /// How many operations were recorded.
     pub operations: u64,
     /// When the run began.
@@ -439,6 +443,7 @@ impl RunSummary {
                 OffChecks::besides(&judged.report.checks, history)
             }),
             crashes: judged.map_or_else(Vec::new, |(history, _)| CrashCount::of(history)),
+            resources: judged.and_then(|(history, _)| Resources::of(history)),
             signature: Signature::of(outcome),
             diagnosis: judged.and_then(|(history, judged)| Diagnosis::of(history, &judged.report)),
             also: judged.map_or_else(BTreeSet::new, |(history, judged)| {

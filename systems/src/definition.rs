@@ -5,6 +5,7 @@ pub(crate) mod commands;
 pub(crate) mod events;
 pub(crate) mod failpoints;
 pub(crate) mod groups;
+pub(crate) mod growth;
 pub(crate) mod liveness;
 pub(crate) mod members;
 pub(crate) mod options;
@@ -30,6 +31,7 @@ pub use commands::FaultCommand;
 pub use events::{Events, Told};
 pub use failpoints::{FailpointLibrary, FailpointRequests, Failpoints};
 use faults::kinds::Kind;
+pub use growth::{Bound, Growth, Number};
 pub use liveness::{Liveness, WaitLimits};
 pub(crate) use members::Rejoin;
 pub use members::{MemberRequests, Members, RaftKvMembers};
@@ -191,6 +193,9 @@ of_each_group {
     /// What the system promises about progress.
     #[serde(default, skip_serializing_if = "is_default")]
     pub liveness: Liveness,
+    /// The numbers to sample besides memory, descriptors, threads and data, and bounds on them all.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub growth: Growth,
 }
 }
 

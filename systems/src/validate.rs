@@ -60,6 +60,7 @@ impl Definition {
         }
         self.events.validate()?;
         self.validate_liveness()?;
+        self.validate_growth()?;
         self.validate_variations()
     }
 
@@ -353,6 +354,11 @@ impl Definition {
         self.validate_tls(&fill)?;
         if let Some(ask) = &self.ready.ask {
             self.validate_probe("ready.ask", ask, &fill)?;
+        }
+        for (name, number) in &self.growth.numbers {
+            if let Some(ask) = &number.ask {
+                self.validate_probe(&format!("growth.numbers.{name}.ask"), ask, &fill)?;
+            }
         }
         let scope = self.with_sample_raft_group(&scope);
         let fill = administration::filler(&scope);

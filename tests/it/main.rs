@@ -25,6 +25,7 @@ mod events;
 mod evidence;
 mod files;
 mod groups;
+mod growth;
 mod habits;
 mod hosts;
 mod hosts_disturbed;

@@ -156,7 +156,8 @@ fn snapshots_are_backward_and_forward_compatible() {
 #[test]
 fn the_least_recently_used_session_goes_first() {
     let mut kv = Kv::default();
-    let last = SESSIONS_MAX as u64;
+    let most = kv.limits.count_max;
+    let last = most as u64;
     for session in 0..last {
         kv.apply(at(session + 1), &append(session, 1), Bugs::default());
     }
@@ -164,15 +165,13 @@ fn the_least_recently_used_session_goes_first() {
     kv.apply(at(last + 1), &append(0, 1), Bugs::default());
     kv.apply(at(last + 2), &append(last, 1), Bugs::default());
     assert!(kv.sessions.contains_key(&0) && !kv.sessions.contains_key(&1));
-    assert_eq!(
-        (kv.sessions.len(), kv.sessions_by_use.len()),
-        (SESSIONS_MAX, SESSIONS_MAX)
-    );
+    assert_eq!((kv.sessions.len(), kv.sessions_by_use.len()), (most, most));
 }
 
 #[test]
 fn an_idle_session_expires_by_log_time() {
     let mut kv = Kv::default();
+    let idle_ms = kv.limits.idle_ms;
     let mut apply_at = |time_ms, request| {
         let index = kv
             .sessions_by_use
@@ -183,7 +182,7 @@ fn an_idle_session_expires_by_log_time() {
         kv.get("k").map(str::len)
     };
     assert_eq!(apply_at(0, append(1, 1)), Some(2));
-    assert_eq!(apply_at(SESSION_EXPIRES_MS - 1, append(1, 1)), Some(2));
-    assert_eq!(apply_at(2 * SESSION_EXPIRES_MS - 2, append(1, 1)), Some(2));
-    assert_eq!(apply_at(3 * SESSION_EXPIRES_MS - 2, append(1, 1)), Some(4));
+    assert_eq!(apply_at(idle_ms - 1, append(1, 1)), Some(2));
+    assert_eq!(apply_at(2 * idle_ms - 2, append(1, 1)), Some(2));
+    assert_eq!(apply_at(3 * idle_ms - 2, append(1, 1)), Some(4));
 }

@@ -330,6 +330,8 @@ pub(super) fn status(node: &Node) -> Value {
         "applied": raft.applied(),
         "last_log": raft.log().last_index(),
         "snapshot": raft.snapshot_index(),
+        "covered": raft.snapshot_index().saturating_sub(raft.log().start().0),
+        "sessions": replica.kv().sessions(),
         "members": raft.members().keys().map(AsRef::as_ref).collect::<Vec<&str>>(),
     })
 }

@@ -15,6 +15,7 @@ use tokio::sync::mpsc;
 use tokio::time::{sleep, timeout};
 
 use super::{ARRIVED_MESSAGES_MAX, Transport};
+use crate::bugs::{Bug, Bugs};
 use crate::raft::{Message, Name};
 
 /// How many messages may wait for one peer; beyond it new ones are dropped.
@@ -40,6 +41,7 @@ const RECONNECT_PAUSE: Duration = Duration::from_millis(75);
 pub(crate) struct Tcp {
     local: SocketAddr,
     peers: HashMap<Name, Peer>,
+    bugs: Bugs,
 }
 
 #[derive(Debug)]
@@ -50,9 +52,13 @@ struct Peer {
 
 impl Tcp {
     /// Starts the transport and returns it with the receiver for incoming messages.
-    pub(crate) fn new(listener: TcpListener, local: SocketAddr) -> (Tcp, mpsc::Receiver<Message>) {
+    pub(crate) fn new(
+        listener: TcpListener,
+        local: SocketAddr,
+        bugs: Bugs,
+    ) -> (Tcp, mpsc::Receiver<Message>) {
         let (arrived, arrivals) = mpsc::channel(ARRIVED_MESSAGES_MAX);
-        (Tcp::into_channel(listener, local, arrived), arrivals)
+        (Tcp::into_channel(listener, local, arrived, bugs), arrivals)
     }
 
     /// Starts a transport that forwards incoming messages to `arrived`.
@@ -60,11 +66,13 @@ impl Tcp {
         listener: TcpListener,
         local: SocketAddr,
         arrived: mpsc::Sender<Message>,
+        bugs: Bugs,
     ) -> Tcp {
-        tokio::task::spawn_local(accept(listener, arrived));
+        tokio::task::spawn_local(accept(listener, arrived, bugs));
         Tcp {
             local,
             peers: HashMap::new(),
+            bugs,
         }
     }
 }
@@ -74,7 +82,7 @@ impl Transport for Tcp {
         let name = Arc::clone(&message.to);
         if self.peers.get(&name).is_none_or(|peer| peer.address != to) {
             let (queue, waiting) = mpsc::channel(WAITING_MESSAGES_MAX);
-            tokio::task::spawn_local(deliver(self.local, to, waiting));
+            tokio::task::spawn_local(deliver(self.local, to, waiting, self.bugs));
             self.peers
                 .insert(Arc::clone(&name), Peer { address: to, queue });
         }
@@ -86,11 +94,17 @@ impl Transport for Tcp {
 }
 
 /// Sends one peer's queued messages until the queue is closed.
-async fn deliver(local: SocketAddr, to: SocketAddr, mut waiting: mpsc::Receiver<Message>) {
+async fn deliver(
+    local: SocketAddr,
+    to: SocketAddr,
+    mut waiting: mpsc::Receiver<Message>,
+    bugs: Bugs,
+) {
     let mut connection: Option<TcpStream> = None;
     let mut batch = Vec::new();
     while waiting.recv_many(&mut batch, FRAME_MESSAGES_MAX).await > 0 {
         if connection.as_ref().is_none_or(is_closed) {
+            close(connection.take(), bugs);
             connection = connect(local, to).await.ok();
         }
         let sent = match &mut connection {
@@ -99,11 +113,18 @@ async fn deliver(local: SocketAddr, to: SocketAddr, mut waiting: mpsc::Receiver<
         };
         batch.clear();
         if sent.is_err() {
-            connection = None;
+            close(connection.take(), bugs);
             sleep(RECONNECT_PAUSE).await;
             // Drop the stale backlog. Newer messages supersede it.
             while waiting.try_recv().is_ok() {}
         }
+    }
+}
+
+fn close(connection: Option<TcpStream>, bugs: Bugs) {
+    // Bug: the descriptor is never freed.
+    if bugs.has(Bug::LeakSocket) {
+        std::mem::forget(connection);
     }
 }
 
@@ -136,13 +157,17 @@ async fn write_frame(stream: &mut TcpStream, messages: &[Message]) -> io::Result
     timeout(WRITE_TIMEOUT, stream.write_all(&frame)).await?
 }
 
-async fn accept(listener: TcpListener, arrived: mpsc::Sender<Message>) {
+async fn accept(listener: TcpListener, arrived: mpsc::Sender<Message>, bugs: Bugs) {
     loop {
         match listener.accept().await {
-            Ok((stream, _)) => {
+            Ok((mut stream, _)) => {
                 // A failure here only affects latency.
                 drop(stream.set_nodelay(true));
-                tokio::task::spawn_local(receive(stream, arrived.clone()));
+                let arrived = arrived.clone();
+                tokio::task::spawn_local(async move {
+                    receive(&mut stream, arrived).await;
+                    close(Some(stream), bugs);
+                });
             }
             // The error may be temporary, such as running out of file descriptors.
             Err(_) => sleep(RECONNECT_PAUSE).await,
@@ -151,7 +176,7 @@ async fn accept(listener: TcpListener, arrived: mpsc::Sender<Message>) {
 }
 
 /// Reads frames until the connection closes or delivers an invalid frame.
-async fn receive(stream: TcpStream, arrived: mpsc::Sender<Message>) {
+async fn receive(stream: &mut TcpStream, arrived: mpsc::Sender<Message>) {
     let mut reader = tokio::io::BufReader::with_capacity(64 * 1024, stream);
     let mut frame = Vec::new();
     while let Ok(Ok(length)) = timeout(IDLE_TIMEOUT, reader.read_u32_le()).await {

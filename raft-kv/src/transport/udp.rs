@@ -10,6 +10,7 @@ use tokio::sync::mpsc;
 use tokio::time::sleep;
 
 use super::{ARRIVED_MESSAGES_MAX, Tcp, Transport};
+use crate::bugs::Bugs;
 use crate::raft::Message;
 
 /// The largest message sent as a datagram: it fits into one packet of an ordinary network.
@@ -33,11 +34,12 @@ impl Udp {
         socket: UdpSocket,
         listener: TcpListener,
         local: SocketAddr,
+        bugs: Bugs,
     ) -> (Udp, mpsc::Receiver<Message>) {
         let (arrived, arrivals) = mpsc::channel(ARRIVED_MESSAGES_MAX);
         let socket = Rc::new(socket);
         tokio::task::spawn_local(receive(Rc::clone(&socket), arrived.clone()));
-        let large = Tcp::into_channel(listener, local, arrived);
+        let large = Tcp::into_channel(listener, local, arrived, bugs);
         (Udp { socket, large }, arrivals)
     }
 }

@@ -12,6 +12,8 @@ mod disk;
 #[cfg(test)]
 mod figure8;
 #[cfg(test)]
+mod growth;
+#[cfg(test)]
 mod invariants;
 #[cfg(test)]
 mod positions;

@@ -10,7 +10,7 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use raft_kv::Bugs;
 use raft_kv::raft::{Chance, Config, Members, Message, Name, Raft, Reads, Time, Write};
-use raft_kv::replica::Replica;
+use raft_kv::replica::{Replica, Retention};
 use raft_kv::storage::{LogFormat, Storage, StorageError};
 
 use crate::clients::{self, Client, Operation};
@@ -341,7 +341,10 @@ impl World {
             self.setting.traces,
             config,
             recovered,
-            self.snapshot_entries,
+            Retention {
+                snapshot_entries: self.snapshot_entries,
+                sessions: Default::default(),
+            },
             time,
         );
         node.replica = Some(replica.map_err(|error| format!("{}: {error}", node.name))?);

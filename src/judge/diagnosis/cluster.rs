@@ -9,15 +9,17 @@ use super::finding::Finding;
 use super::scene::{ROLE_LAG_NS, Scene};
 use super::story::{Citation, Line};
 use crate::judge::checks::assertions::{self, Sequel};
+use crate::judge::checks::bounds;
 use crate::judge::checks::{drivers, logs, node_exits, replicas};
 use crate::judge::spans::{begin_ns, hits, is};
-use crate::notes::Note;
 use crate::notes::drivers::TestEnded;
 use crate::notes::ending::{Nodes, Recovery, Replicas};
 use crate::notes::events::Step;
 use crate::notes::groups::Within;
 use crate::notes::incidents::{LogFailures, LoggedCrash, NodeExit};
 use crate::notes::inside::FailedAssertion;
+use crate::notes::usage::Usage;
+use crate::notes::{Note, Noted};
 use crate::symptom::{Invariant, SymptomKind, constant_words};
 
 /// A cluster at rest has no reason to send one node this many snapshots.
@@ -220,4 +222,28 @@ fn last_exit(scene: &Scene<'_>, node: &str, from_ns: u64) -> Option<NodeExit> {
         .filter_map(|noted| noted.ok())
         .filter(|exit| exit.node == node)
         .last()
+}
+
+/// Returns a finding for each measure that exceeded its bound.
+pub(super) fn excesses(scene: &Scene<'_>) -> Vec<Finding> {
+    let Some(Noted {
+        index,
+        note: Ok(usage),
+        ..
+    }) = Usage::last(&scene.nemesis)
+    else {
+        return Vec::new();
+    };
+    let finding = |it: bounds::Excess<'_>| {
+        let site = format!("{} above its bound", it.series.measure);
+        let line = Line::new(it.at_ns, it.text, [Citation::Note(index)]);
+        let finding = Finding::of_line(scene, SymptomKind::Anomaly.with_site(site), line);
+        // It has built up over the whole run, so the last events do not explain it.
+        Finding {
+            from_ns: 0,
+            focus_ns: 0,
+            ..finding.on([it.series.node.clone()])
+        }
+    };
+    bounds::excesses(&usage).into_iter().map(finding).collect()
 }

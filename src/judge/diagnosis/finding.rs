@@ -11,7 +11,7 @@ use super::scene::Scene;
 use super::story::Line;
 use super::{cluster, data, outage, progress};
 use crate::judge::checks::{
-    assertions, crash_image, digests, drivers, first_start, idle, joins, liveness, logs,
+    assertions, bounds, crash_image, digests, drivers, first_start, idle, joins, liveness, logs,
     node_exits, nodes, positions, pre_vote, raft, recovery, replicas, terms, waits,
 };
 use crate::symptom::{Invariant, Symptom, SymptomKind};
@@ -192,6 +192,7 @@ fn of_check(scene: &Scene<'_>, check: &Check) -> Vec<Finding> {
         idle::NAME => Vec::from_iter(progress::idle_follower(scene, check)),
         pre_vote::NAME => Vec::from_iter(progress::deposal(scene)),
         waits::NAME => Vec::from_iter(progress::long_wait(scene, check)),
+        bounds::NAME => cluster::excesses(scene),
         _ => data::of_check(scene, check),
     };
     if !found.is_empty() {

@@ -5,6 +5,7 @@
 mod cluster;
 mod logs;
 mod operations;
+mod usage;
 
 use std::sync::LazyLock;
 
@@ -29,6 +30,7 @@ const SCRIPT: &str = concat!(
     "'use strict';\n",
     include_str!("explorer/state.js"),
     include_str!("explorer/plots.js"),
+    include_str!("explorer/usage.js"),
     include_str!("explorer/tables.js"),
     include_str!("explorer/controls.js"),
 );
@@ -165,6 +167,7 @@ pub(super) fn script(page: &Page<'_>, facts: &Facts) -> Markup {
         "ending": operations::ending(facts),
         "nodes": cluster::nodes(&scene, facts),
         "faults": cluster::faults(facts),
+        "usage": usage::samples(page.history),
         "logs": page.folder.map(|folder| logs::near(folder, page.is_in_folder, centre_ns)),
         "capture": page.folder.and_then(|folder| cluster::capture(folder, page.history)),
     });

@@ -85,7 +85,7 @@ impl ClientLoop {
         let mut arrivals = Arrivals::new(all.plan, all.count, self.context.client);
         let mut back_off = BackOff::new(self.context.client);
         let served = || all.tally.ok_writes.load(Ordering::Relaxed);
-        let mut is_stuck = false;
+        let (mut is_stuck, mut renewed) = (false, 0);
         loop {
             match all.signal.phase() {
                 _ if all.are_rationed() => {
@@ -108,6 +108,10 @@ impl ClientLoop {
                     }
                     if !self.sit_out(all, || all.is_held()).await || all.are_rationed() {
                         continue;
+                    }
+                    let renewals = all.renewals.load(Ordering::Relaxed);
+                    if std::mem::replace(&mut renewed, renewals) < renewals {
+                        self.retire_process(all);
                     }
                     let drawn = match std::mem::take(&mut is_stuck) || is_preloading {
                         // Operations that time out are few, and the check of liveness needs each node

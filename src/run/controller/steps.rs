@@ -441,6 +441,10 @@ impl Steps<'_> {
                     spawn(scope, "returns", || self.monitors.watch_returns(replicated))?;
                 }
             }
+            // The boots of crash images are brief, and come by the hundred.
+            if has_schedule {
+                spawn(scope, "usage", || self.monitors.watch_usage())?;
+            }
             if let Some(boots) = boots {
                 spawn(scope, "boots", || self.monitors.watch_boots(boots))?;
             }

@@ -2,6 +2,7 @@
 //! From those, the most due of the [`STRATEGIES`] draws the next run.
 
 mod bags;
+mod growth;
 mod images;
 mod leaks;
 mod lessons;
@@ -170,7 +171,7 @@ impl Planner {
         lessons.learn(run);
         if let Some(plan) = plan {
             // A variation of a run on strict disks would have no controls.
-            if !plan.disk_faults || plan.disk == self.space.base.disk {
+            if (!plan.disk_faults || plan.disk == self.space.base.disk) && !plan.seeks_growth {
                 lessons.rare.learn(&run.inside, plan);
             }
             // The first scene always counts, so that a failure does not earn a script more turns.

@@ -13,6 +13,7 @@ use super::budget::Budget;
 use super::cell::Build;
 use super::cluster_states::ClusterStates;
 use super::coverage::{Coverage, Reach, Untried};
+use super::growth::{self, Uses};
 use super::problem::{Inherited, Problem};
 use super::scope::Scope;
 use super::timings::{CellTimings, Offered, WaitRow};
@@ -130,6 +131,12 @@ pub(crate) struct Summary {
     /// When each abstract cluster state was first seen, by cell.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) cluster_states: BTreeMap<String, ClusterStates>,
+    /// What the nodes used and what kept growing, by cell and measure. It is derived from `runs`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) resources: Uses,
+    /// The same of the campaign that this one was compared with.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) earlier_resources: Uses,
     /// The result of each run.
     pub runs: Vec<RunSummary>,
 }
@@ -292,6 +299,7 @@ impl Summary {
         self.against = Some(earlier.versions()).filter(|it| !it.is_empty());
         self.against_began = Some(earlier.began.clone());
         self.against_timings = CellTimings::all(earlier);
+        self.earlier_resources = earlier.resources.clone();
         for cell in &self.cells {
             if let Some(states) = earlier.cluster_states.get(&cell.name) {
                 self.cluster_states
@@ -417,6 +425,7 @@ impl Summary {
         let states = cells.map(|(cell, runs)| (cell.to_owned(), Reach::of(&runs)));
         self.states = states.filter(|(_, states)| !states.is_empty()).collect();
         self.untried = self.find_untried();
+        self.resources = growth::uses(self);
         self.group();
 
         let invalid = (self.runs.iter()).find(|run| run.fails_campaign());

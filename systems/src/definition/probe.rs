@@ -87,6 +87,10 @@ impl Definition {
                 .iter()
                 .map(|(name, command)| ("commands", format!("{name}.ask"), command.ask.as_ref())),
         );
+        probes.extend(
+            (self.growth.numbers.iter())
+                .map(|(name, it)| ("growth", format!("numbers.{name}.ask"), it.ask.as_ref())),
+        );
         probes.extend(self.start.all_steps().map(|(moment, at, step)| {
             (
                 "start",

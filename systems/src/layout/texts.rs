@@ -97,6 +97,7 @@ impl Kind {
             ["ready" | "roles" | "replicas", "ask", probe @ ..]
             | ["start", _, _, "ask", probe @ ..]
             | ["commands", _, "ask", probe @ ..]
+            | ["growth", "numbers", _, "ask", probe @ ..]
             | ["failpoints", "list" | "arm" | "disarm", probe @ ..]
             | ["members", "requests", _, probe @ ..] => match probe {
                 ["command" | "client", _]

@@ -18,11 +18,11 @@ Some fields share a table format, which is described only once, under the name o
 | Format | Described under | Also used by |
 |---|---|---|
 | A request to a node (a *probe*) | [`commands.NAME.ask`](#commandsnameask) | every other `ask`, and the requests in `failpoints` and `members.requests` |
-| A part of a response | [`replicas.digest`](#replicasdigest) | `replicas.position`, `roles.term`, `roles.commit`, `roles.follows`, a start step's `capture` |
+| A part of a response | [`replicas.digest`](#replicasdigest) | `replicas.position`, `roles.term`, `roles.commit`, `roles.follows`, a number's `value`, a start step's `capture` |
 | A test of a response | [`roles.leads`](#rolesleads) | a start step's `until` |
 | A command on a node | [`beside`](#beside) | `prepare`, `teardown` |
 | A start step | [`start.before`](#startbefore) | `start.each`, `start.bootstrap` |
-| A number that an option sets | [`raft_groups`](#raft_groups) | `snapshots.trailing_writes`, and the fields of `timing` |
+| A number that an option sets | [`raft_groups`](#raft_groups) | `snapshots.trailing_writes`, the fields of `timing`, and the bounds of `growth` |
 | A client described by its requests | [`client.command`](#clientcommand) | `client.http`, `client.grpc`, `client.lines`, `client.resp` |
 | SQL settings | [`client.mysql.dialect`](#clientmysqldialect), [`client.mysql.shape`](#clientmysqlshape) | `client.postgres.dialect`, `client.postgres.shape` |
 ";

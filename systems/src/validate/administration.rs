@@ -37,7 +37,9 @@ impl Definition {
 
     /// Refuses `{node.incarnation}` where it would keep its first value after a replacement.
     fn validate_incarnations(&self) -> Check {
-        const FILLED_ONCE: [&str; 6] = ["roles", "replicas", "logs", "teardown", "tests", "copy"];
+        const FILLED_ONCE: [&str; 7] = [
+            "roles", "replicas", "growth", "logs", "teardown", "tests", "copy",
+        ];
         let is_filled_once = |field: &String| {
             let table = field.split('.').next().unwrap_or_default();
             FILLED_ONCE.contains(&table)

@@ -140,6 +140,7 @@ function clusterTracks() {
     ...more(data.nodes.length - shown.length, 'more nodes are'),
     ...grouped,
     ...kinds.map(faultTrack),
+    ...usageTracks(),
   ];
 }
 

@@ -123,6 +123,9 @@ impl Faults<'_> {
             Ok(kind) if kind.may_need_restart() => {
                 self.unrestarted.lock().extend(fault.targets.clone())
             }
+            Ok(Kind::ResetConnections) if fault.phase == FaultPhase::Inject => {
+                self.run.clients.renew_processes()
+            }
             Ok(Kind::Kill | Kind::PowerLoss | Kind::Restart)
                 if fault.phase == FaultPhase::Inject =>
             {

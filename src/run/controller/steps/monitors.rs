@@ -15,6 +15,7 @@ use crate::plan::elections::USUAL_MS;
 use crate::run::monitors::boots::{Boots, Seen};
 use crate::run::monitors::leader::{Change, LeaderMonitor};
 use crate::run::monitors::replicas::Probes;
+use crate::run::monitors::usage::Sampler;
 use crate::run::monitors::{interruptions, outages, readiness};
 use crate::run::phase::Phase;
 use crate::run::system::System;
@@ -132,6 +133,22 @@ impl Monitors<'_> {
         }
     }
 
+    pub(crate) fn watch_usage(&self) {
+        let Run {
+            plan,
+            cluster,
+            clients,
+            signal,
+            clock,
+            ..
+        } = self.run;
+        let sampler = Sampler::new(plan, cluster.backend, cluster.places());
+        match sampler.and_then(|it| it.run(signal, clock, &clients.tally)) {
+            Ok(usage) => self.run.note(usage),
+            Err(error) => (self.run).note_skip(&format!("the nodes were not sampled: {error}")),
+        }
+    }
+
     pub(crate) fn watch_outages(&self) {
         let folder = self.run.folder.path();
         let limit_ms = self
@@ -201,6 +218,9 @@ impl Monitors<'_> {
     /// is broken, or the history cannot be written. Returns whether a stop was requested.
     pub(crate) fn await_end(&self, start: Instant, is_playing: &dyn Fn() -> bool) -> bool {
         let end = start + Duration::from_millis(self.run.plan.duration_ms);
+        // The scenario `growth` is only rounds, so a slow machine may leave the last ones out.
+        let is_cut_off = || self.run.plan.seeks_growth && Instant::now() > end + (end - start) / 2;
+        let is_playing = || is_playing() && !is_cut_off();
         let mut rate = Rate::since(start);
         let mut last_progress = Instant::now();
         while Instant::now() < end || is_playing() {

@@ -61,6 +61,12 @@ impl Space {
                 wanted.clear();
             }
         }
+        if wanted.contains(&Scenario::Growth) {
+            base.clone().seek_growth(typed)?;
+            if wanted.len() == 1 {
+                base.keep_quiet_faults();
+            }
+        }
         let sources = scenario_files::read_all(asked.as_deref().unwrap_or_default())?;
         for source in &sources {
             let check = |nodes: &usize| source.check(&sized(&base, *nodes));
@@ -112,7 +118,7 @@ impl Space {
         Ok(space)
     }
 
-    fn has_free_kinds(&self) -> bool {
+    pub(super) fn has_free_kinds(&self) -> bool {
         self.typed.faults.is_none() && self.typed.profile.is_none()
     }
 
@@ -215,6 +221,10 @@ impl Space {
 
     pub(crate) fn has_named_scenarios(&self) -> bool {
         !self.named.is_empty()
+    }
+
+    pub(super) fn names_growth(&self) -> bool {
+        self.named.contains(&Scenario::Growth)
     }
 
     pub(super) fn names_images(&self) -> bool {

@@ -41,7 +41,7 @@ pub(super) struct Strategy {
     pub draw: fn(&mut Planner, &mut Drawn) -> Result<(), PlanError>,
 }
 
-pub(super) const STRATEGIES: [Strategy; 12] = [
+pub(super) const STRATEGIES: [Strategy; 13] = [
     // Walks are the search.
     Strategy {
         share: |it, run| it.share_of(run, |scenario| scenario == Scenario::Walk, 65.0),
@@ -70,7 +70,7 @@ pub(super) const STRATEGIES: [Strategy; 12] = [
     Strategy {
         share: |Planner { space, .. }, run| {
             let has_none = space.playable(&run.plan).is_empty() && space.files.is_empty();
-            3.0 * f64::from(has_none && !space.names_images())
+            3.0 * f64::from(has_none && !space.names_images() && !space.names_growth())
         },
         draw: |it, run| it.stage(run, Vec::new(), None),
     },
@@ -92,6 +92,11 @@ pub(super) const STRATEGIES: [Strategy; 12] = [
             false => 10.0 * f64::from(it.are_images_due(run)),
         },
         draw: Planner::draw_images,
+    },
+    // A long, quiet run shows what keeps growing.
+    Strategy {
+        share: Planner::share_of_growth,
+        draw: Planner::draw_growth,
     },
     // A system's authors put failpoints and assertions where they suspect bugs.
     Strategy {
@@ -347,7 +352,7 @@ impl Planner {
 
     /// Returns a plan in which nothing is varied. An option with one listed value has that in every
     /// run, and may set the election timeout.
-    fn usual_plan(&mut self, seed: u64) -> Result<Plan, PlanError> {
+    pub(super) fn usual_plan(&mut self, seed: u64) -> Result<Plan, PlanError> {
         let mut plan = self.space.plan(seed);
         let mut definition = std::sync::Arc::unwrap_or_clone(plan.system.definition()?);
         (definition.vary.options).retain(|_, values| values.len() == 1);
