@@ -30,6 +30,9 @@ command -v sudo >/dev/null || wanted+=(sudo)
 command -v mkfs.ext4 >/dev/null || [ -x /usr/sbin/mkfs.ext4 ] || wanted+=(e2fsprogs)
 # Reports are tried in a browser.
 command -v chromium >/dev/null || wanted+=(chromium)
+# Code coverage of C.
+command -v clang-22 >/dev/null && command -v llvm-cov-22 >/dev/null && [ -d /usr/lib/llvm-22/lib/clang/22/lib ] ||
+  wanted+=(clang-22 llvm-22 libclang-rt-22-dev)
 # Systems under test.
 command -v etcd >/dev/null || wanted+=(etcd-server)
 command -v etcdctl >/dev/null || wanted+=(etcd-client)
@@ -42,9 +45,11 @@ if [ "${#wanted[@]}" -gt 0 ]; then
   apt-get update
   apt-get install -y --no-install-recommends "${wanted[@]}"
 fi
-# The SDK for assertions and gRPC, for nodes in Python.
+# Code coverage of Rust needs the tools of the compiler's own LLVM.
+[ -x "$(rustc --print target-libdir)/../bin/llvm-cov" ] || rustup component add llvm-tools || true
+# The SDK for assertions, gRPC and coverage.py, for nodes in Python.
 export PYTHONPATH=$PWD/target/python-sdk
-pins=(antithesis==0.4.0 grpcio==1.86.1 grpcio-tools==1.86.1 grpcio-reflection==1.86.1)
+pins=(antithesis==0.4.0 coverage==7.19.0 grpcio==1.86.1 grpcio-tools==1.86.1 grpcio-reflection==1.86.1)
 # gRPC's wheels fit only one version of Python.
 stamp="$(python3 --version) ${pins[*]}"
 if [ "$(cat "$PYTHONPATH/stamp" 2>/dev/null)" != "$stamp" ]; then

@@ -4,6 +4,7 @@
 pub(crate) mod campaign;
 pub(crate) mod catalog;
 mod clock;
+pub(crate) mod code_coverage;
 pub(crate) mod colour;
 pub(crate) mod context;
 pub(crate) mod diagnosis;
@@ -29,6 +30,7 @@ use std::io::BufReader;
 
 use crate::judge::coverage::aims::Aims;
 use crate::judge::outcome::Outcome;
+use crate::store::code_coverage::CodeCoverage;
 use screen::Extent;
 
 /// Writes `verdict.json`, `report.html` and `messages.svg` into the run folder. Returns any error
@@ -123,6 +125,7 @@ impl Outcome {
             at_violation: self.live.stopped,
             failure: self.why_not_made(),
             unavailable: &self.unavailable,
+            code_coverage: CodeCoverage::of_run(self.folder.path()),
         };
         // A scenario that a violation cut short has not missed its state.
         let has_aims = !self.plan.scenes().is_empty() && !self.live.stopped;

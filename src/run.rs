@@ -1,7 +1,7 @@
 //! A run from its plan to its reports.
 //!
 //! This file is portable. The controller and all that it uses need Linux. Imports run one way:
-//! `clock`, `leftovers`, `pace` and `phase` < `clients` and `nemesis` < `system` < `monitors` < `drivers` and
+//! `clock`, `code_coverage`, `leftovers`, `pace` and `phase` < `clients` and `nemesis` < `system` < `monitors` < `drivers` and
 //! `backends` < `controller` < `debugger`.
 
 #[cfg(target_os = "linux")]
@@ -10,6 +10,7 @@ mod backends;
 mod clients;
 #[cfg(target_os = "linux")]
 mod clock;
+pub(crate) mod code_coverage;
 #[cfg_attr(not(target_os = "linux"), path = "run/elsewhere.rs")]
 pub(crate) mod controller;
 #[cfg(target_os = "linux")]
@@ -43,7 +44,7 @@ use crate::judge::outcome::Outcome;
 use crate::judge::violations::{self, Violations};
 use crate::judge::{self, live};
 use crate::notice::{Failure, Notice, UnavailableFault};
-use crate::plan::format::Plan;
+use crate::plan::format::{Counters, Plan};
 use crate::plan::{criteria, relocate};
 use crate::report;
 use crate::report::progress::{Outline, describe};
@@ -117,6 +118,11 @@ fn execute_and_judge(
             watch(notice);
         });
     });
+    if let Counters::Pooled(pool) = &plan.system.counters
+        && let Err(error) = code_coverage::pool(folder.path(), pool)
+    {
+        tracing::warn!(%error, "failed to give the campaign the run's counters");
+    }
     let program_failure = live_check.program_failure();
     let mut outcome = Outcome {
         folder,
@@ -162,6 +168,9 @@ fn execute_and_judge(
 /// Writes the reports of a run that is judged.
 pub(crate) fn publish(outcome: &mut Outcome) {
     tracing::info!(verdict = ?outcome.verdict(), "writing the reports");
+    if outcome.plan.system.counters == Counters::Read {
+        code_coverage::read_run(outcome.folder.path());
+    }
     let unwritten = report::write(outcome);
     outcome.complaints.extend(unwritten);
     if outcome.judged.is_some() && outcome.verdict() != Verdict::Valid {

@@ -12,6 +12,7 @@
 
 pub(crate) mod boot;
 pub(crate) mod catalog;
+pub(crate) mod code_coverage;
 #[cfg(target_os = "linux")]
 pub(crate) mod examination;
 pub(crate) mod log_times;

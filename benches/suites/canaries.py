@@ -93,7 +93,8 @@ class System:
         library = example / f"target/raft-{version}"
         call(example, "./build", version)
         self.insert_canaries(library)
-        (library / "libraft.o").unlink()
+        for objects in library.glob("objects-*"):
+            shutil.rmtree(objects)
         call(example, "./build", version)
         shutil.copy(example / f"target/{version}/server", self.server)
 

@@ -1,11 +1,13 @@
-//! What it takes to get the stacks of a node's process.
+//! What it takes to get the stacks of a node's process, and to see how its program was built.
 
 use std::fs::File;
 use std::io::{Read, Seek, SeekFrom};
+use std::path::Path;
 
 use nix::unistd::Pid;
-use object::read::elf::ElfFile64;
-use object::{Endianness, Object, ReadCache, ReadCacheOps};
+use object::elf::FileHeader64;
+use object::read::elf::{FileHeader, SectionHeader};
+use object::{Endianness, ReadCache, ReadCacheOps};
 
 use crate::clock;
 
@@ -22,11 +24,17 @@ pub fn admit_debugger(pid: i32) {
 
 /// Returns whether a process runs a Go program. Its sections say so even if it is stripped or has no build ID.
 pub fn is_go(pid: i32) -> bool {
-    File::open(format!("/proc/{pid}/exe")).is_ok_and(|file| {
-        let parts = ReadCache::new(Executable(file));
-        let program = ElfFile64::<Endianness, _>::parse(&parts);
-        program.is_ok_and(|it| it.section_by_name(".go.buildinfo").is_some())
-    })
+    section(format!("/proc/{pid}/exe").as_ref(), ".go.buildinfo").is_some()
+}
+
+/// Returns a section of a program, if it is an ELF file that has it.
+pub fn section(program: &Path, name: &str) -> Option<Vec<u8>> {
+    let parts = ReadCache::new(Executable(File::open(program).ok()?));
+    let header = FileHeader64::<Endianness>::parse(&parts).ok()?;
+    let endian = header.endian().ok()?;
+    let sections = header.sections(endian, &parts).ok()?;
+    let (_, section) = sections.section_by_name(endian, name.as_bytes())?;
+    section.data(endian, &parts).ok().map(Vec::from)
 }
 
 /// Lets `object` read only the parts that it needs.

@@ -24,6 +24,7 @@ use super::scenarios::ScenarioPlan;
 use super::versions;
 use crate::symptom::Fingerprint;
 use faults::target::DiskModel;
+pub(crate) use system::Counters;
 pub use system::SystemPlan;
 
 /// The version of the plan's format, raised when its meaning changes.

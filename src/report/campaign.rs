@@ -23,6 +23,7 @@ use std::path::{Path, PathBuf};
 use basics::Error;
 use checkers::Verdict;
 
+use super::code_coverage;
 use super::measured::Measured;
 use crate::search::campaign::{Omission, RUNS_UNLIMITED, SUMMARY_FILE, Summary, folders};
 use crate::search::run_summary::{RunSummary, Study};
@@ -125,6 +126,9 @@ impl<'a> View<'a> {
         measured.extend(super::growth::of_campaign(summary, &mut warnings));
         let slower = timings::slower(summary);
         warnings.splice(0..0, slower.clone());
+        measured.extend(code_coverage::tables(&summary.code_coverage));
+        notes.splice(..0, code_coverage::headline(&summary.code_coverage));
+        warnings.extend(code_coverage::warnings(&summary.code_coverage, !is_running));
         View {
             gaps: summary
                 .problems
@@ -304,6 +308,9 @@ pub(crate) fn save<'a>(
 ) -> (View<'a>, Vec<Error>) {
     // The plans come first, so that a kill leaves no summary that names a missing file.
     let mut complaints = folders::save_plans(summary, folder);
+    if !is_running {
+        complaints.extend(summary.code_coverage.save_lcov(folder).err());
+    }
     let view = View::inside(summary, folder, is_running);
     let files = [
         (SUMMARY_FILE, super::json::to_text(summary)),

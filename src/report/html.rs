@@ -166,6 +166,7 @@ impl Page<'_> {
             (self.timings.and_then(super::timings::of_run)).map(|it| it.markup()),
             Resources::of(self.history).map(|it| super::growth::of_run(&it).markup()),
             is_run.then(|| self.cluster(facts)),
+            self.folder.and_then(super::code_coverage::sections),
         ]
     }
 

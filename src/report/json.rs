@@ -22,6 +22,7 @@ use crate::plan::lacks::checks::OffCheck;
 use crate::report::operations::{OperationType, by_type};
 use crate::report::timings::TimingsDocument;
 use crate::report::transactions::{Transaction, Violation};
+use crate::store::code_coverage::CodeCoverage;
 use crate::terminal::harmless_json;
 
 /// The verdict of `run`, `check` and `replay`, and of each run of a `campaign`.
@@ -101,6 +102,9 @@ pub(crate) struct RunDocument<'a> {
     pub online_violation: Option<&'a str>,
     /// The fault kinds that could not be injected on this machine.
     pub unavailable: &'a [UnavailableFault],
+    /// Which of the system's code ran, if that was measured.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub code_coverage: Option<CodeCoverage>,
 }
 
 impl<'a> RunDocument<'a> {
@@ -179,6 +183,7 @@ impl<'a> Document<'a> {
             stopped: outcome.stopped,
             online_violation: outcome.live.violation.as_deref(),
             unavailable: &outcome.unavailable,
+            code_coverage: CodeCoverage::of_run(outcome.folder.path()),
         };
         let judged = match &outcome.judged {
             Some((history, judged)) => Document::of_check(judged).with_history(history),

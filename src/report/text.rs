@@ -24,6 +24,7 @@ use crate::notes::setup::{Disk, OffChecks};
 use crate::notes::versions::{VersionSpan, told, versions};
 use crate::notice::UnavailableFault;
 use crate::plan::lacks::checks::OffCheck;
+use crate::store::code_coverage::CodeCoverage;
 use crate::terminal::{hanging, harmless, one_line, one_message};
 use crate::units::{amount, listed};
 use faults::target::DiskModel;
@@ -45,6 +46,7 @@ pub(crate) struct Context<'a> {
     pub failure: Option<&'a str>,
     /// The kinds of faults that could not be injected on this machine.
     pub unavailable: &'a [UnavailableFault],
+    pub code_coverage: Option<CodeCoverage>,
 }
 
 /// Renders the report with a summary of all violated keys, and one of the scenarios' states.
@@ -187,6 +189,7 @@ fn statistics(
     text.extend(timings.map(|it| it.text()));
     let quiet = Resources::of(history).filter(|it| it.growth.is_some());
     text.extend(quiet.map(|it| growth::of_run(&it).text()));
+    text.extend(context.code_coverage.iter().map(super::code_coverage::text));
     let messages = messages::lines(judged.messages.as_ref());
     if !messages.is_empty() {
         let _ = write!(text, "\n{messages}");

@@ -2,6 +2,7 @@
 
 mod access;
 pub(crate) mod commands;
+mod counters;
 pub(crate) mod failpoints;
 pub(crate) mod groups;
 mod inventory;
@@ -60,6 +61,7 @@ pub(crate) struct System {
     /// Whether the nodes see this machine's programs and files.
     is_local: bool,
     temporary: temporary::Directories,
+    counters: Option<counters::Counters>,
     plan: SystemPlan,
     /// Every program that the definition runs.
     programs: Vec<inventory::Used>,
@@ -140,6 +142,7 @@ impl System {
             places,
             shells: Vec::new(),
             is_local: true,
+            counters: None,
             temporary,
             plan,
             programs: Vec::new(),
@@ -200,6 +203,7 @@ impl System {
             places,
             shells,
             is_local: false,
+            counters: None,
             temporary: temporary::Directories::default(),
             plan,
             programs: Vec::new(),

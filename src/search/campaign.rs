@@ -19,6 +19,7 @@ pub(crate) mod night;
 mod omissions;
 pub(crate) mod options;
 mod planner;
+mod pool;
 pub(crate) mod problem;
 mod runs;
 pub(crate) mod scope;

@@ -15,6 +15,7 @@ use basics::{Error, Result};
 use crate::search::campaign::budget::Budget;
 use crate::search::campaign::night::{Piece, distinct, gaps};
 use crate::search::campaign::{PLANS_FOLDER, RUNS_UNLIMITED, SUMMARY_FILE, Summary};
+use crate::store::code_coverage::{CodeCoverage, LCOV_FILE};
 use crate::store::{self, StoreError};
 use crate::units::listed;
 pub(crate) use evidence::{collect_evidence, copy_run, readdressed};
@@ -69,7 +70,7 @@ pub(crate) fn inputs<'a>(sources: impl IntoIterator<Item = &'a String>) -> Vec<P
 /// Creates the folder, or a numbered one beside it if the merge could overwrite something in it.
 pub(crate) fn create_folder(out: &Path, writes_junit: bool) -> Result<PathBuf> {
     let is_written = |name: &str| match name {
-        SUMMARY_FILE | PLANS_FOLDER | "summary.txt" | "report.html" => true,
+        SUMMARY_FILE | PLANS_FOLDER | LCOV_FILE | "summary.txt" | "report.html" => true,
         "junit.xml" => writes_junit,
         _ => (name.strip_prefix(['F', 'U'])).is_some_and(|it| it.parse::<u64>().is_ok()),
     };
@@ -100,6 +101,7 @@ pub(crate) fn join(parts: Vec<Summary>) -> Summary {
     let mut all = Summary::new(seed, RUNS_UNLIMITED, Vec::new());
     (all.lacking_shards, all.problems) = gaps(parts.iter().map(|(piece, _)| piece));
     let summaries = parts.iter().map(|(_, it)| it);
+    all.code_coverage = CodeCoverage::of_parts(summaries.clone().map(|it| &it.code_coverage));
     all.remarks = remarks(summaries.clone());
     all.budget = summaries
         .clone()

@@ -18,7 +18,8 @@ use super::stage::Stage;
 use crate::interrupt::{Interrupt, STOP_FILE};
 use crate::judge::outcome::Outcome;
 use crate::notice::Notice;
-use crate::plan::format::Plan;
+use crate::plan::format::{Counters, Plan};
+use crate::run::code_coverage;
 use crate::search::campaign::Doubt;
 use crate::store::StoreError;
 use crate::units::ms;
@@ -29,6 +30,8 @@ use crate::units::ms;
 pub(crate) struct Runner<T = ()> {
     store: PathBuf,
     pub jobs: u64,
+    /// What becomes of its runs' counters for code coverage.
+    pub counters: Counters,
     machine: Arc<Mutex<Machine>>,
     /// Its number among the searches that share the machine.
     search: u64,
@@ -84,6 +87,7 @@ impl Finished {
             let is_evidence = is_evidence && !other.summary.is_valid();
             other.close(is_evidence)?;
         }
+        code_coverage::discard(self.outcome.folder.path());
         match is_evidence {
             true => self.summary.folder = Some(self.outcome.folder.path().to_owned()),
             false => self.outcome.folder.remove()?,
@@ -105,12 +109,10 @@ impl<T> Runner<T> {
 
     /// Returns a runner for a search on another thread. Together they keep to this one's limits.
     pub(crate) fn sibling<U>(&self) -> Runner<U> {
-        Runner::on(
-            self.machine.clone(),
-            &self.store,
-            self.jobs,
-            &self.interrupt,
-        )
+        let machine = self.machine.clone();
+        let mut sibling = Runner::on(machine, &self.store, self.jobs, &self.interrupt);
+        sibling.counters = self.counters.clone();
+        sibling
     }
 
     fn on(machine: Arc<Mutex<Machine>>, store: &Path, jobs: u64, interrupt: &Interrupt) -> Self {
@@ -119,6 +121,7 @@ impl<T> Runner<T> {
         Runner {
             store: store.to_owned(),
             jobs,
+            counters: Counters::Unread,
             machine,
             search,
             is_waiting: false,
@@ -222,6 +225,7 @@ impl<T> Runner<T> {
     }
 
     fn start_on(&mut self, machine: &mut Machine, tag: T, mut plan: Arc<Plan>) {
+        Arc::make_mut(&mut plan).system.counters = self.counters.clone();
         if plan.deterministic.is_some() {
             let deterministic = &mut Arc::make_mut(&mut plan).deterministic;
             deterministic

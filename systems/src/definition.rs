@@ -1,6 +1,7 @@
 //! The definition of a system, as read from its TOML file.
 
 pub(crate) mod access;
+mod code_coverage;
 pub(crate) mod commands;
 pub(crate) mod events;
 pub(crate) mod failpoints;
@@ -27,6 +28,7 @@ use ::workloads::clients::none::NoClient;
 use ::workloads::clients::options::ClientOptions;
 use ::workloads::kinds::Declared;
 pub use access::{Login, Tls};
+pub use code_coverage::{CodeCoverage, CoverageTool};
 pub use commands::FaultCommand;
 pub use events::{Events, Told};
 pub use failpoints::{FailpointLibrary, FailpointRequests, Failpoints};
@@ -184,6 +186,9 @@ of_each_group {
     /// The failpoints in the system's code. The `failpoint` fault arms one of them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failpoints: Option<Failpoints>,
+    /// How to measure which of the system's code ran.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub code_coverage: CodeCoverage,
     /// The system's timing parameters.
     #[serde(default, skip_serializing_if = "is_default")]
     pub timing: Times,

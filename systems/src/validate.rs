@@ -53,6 +53,7 @@ impl Definition {
         self.validate_program_names()?;
         self.validate_ports()?;
         self.validate_raft_groups()?;
+        self.validate_code_coverage()?;
         self.validate_templates()?;
         self.validate_texts()?;
         if let Some(roles) = &self.roles {

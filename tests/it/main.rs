@@ -10,6 +10,7 @@ mod campaigns;
 mod certificates;
 mod clients;
 mod clocks;
+mod code_coverage;
 mod command_line;
 mod convert;
 mod crash_images;

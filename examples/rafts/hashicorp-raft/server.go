@@ -38,6 +38,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	_ "whitewater/adapters/cover"
 	"whitewater/adapters/hashicorpraft"
 )
 

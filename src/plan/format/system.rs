@@ -44,6 +44,9 @@ pub struct SystemPlan {
     /// What an earlier start of the campaign has made of the default `ready.limit_ms`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) grown_start_limit_ms: Option<u64>,
+    /// What becomes of the counters for code coverage. It is the choice of whoever makes the run.
+    #[serde(skip)]
+    pub(crate) counters: Counters,
     /// The bugs switched on.
     pub bugs: Vec<String>,
     /// The node binary. Defaults to the one in the system definition.
@@ -77,6 +80,18 @@ pub struct SystemPlan {
     pub definition: Option<Arc<Definition>>,
 }
 
+/// What becomes of the counters that instrumented nodes write.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) enum Counters {
+    /// The run's reports have them.
+    #[default]
+    Read,
+    /// The run is an experiment.
+    Unread,
+    /// A campaign gathers them in this folder.
+    Pooled(PathBuf),
+}
+
 impl Default for SystemPlan {
     fn default() -> Self {
         SystemPlan {
@@ -89,6 +104,7 @@ impl Default for SystemPlan {
             keep_data: false,
             log_limit_mib: None,
             grown_start_limit_ms: None,
+            counters: Counters::Read,
             bugs: Vec::new(),
             binary: None,
             versions: Vec::new(),

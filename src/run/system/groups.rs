@@ -52,6 +52,7 @@ pub(crate) fn of(
         group.programs = group.inventory().map_err(|why| group.problem(why))?;
         group.certificates =
             (group.issue_certificates(folder)).map_err(|why| group.problem(why))?;
+        group.counters = group.counters(folder, plan.deterministic.is_some())?;
         group.captured = Some(captured.clone());
     }
     list_programs(&groups, folder)?;

@@ -119,6 +119,7 @@ impl System {
         if let Some(folder) = &self.definition.node.working_dir {
             main.folder = Some(scope.expand(folder)?.into());
         }
+        self.offer_counters(at, program, &mut main);
         let beside = self.steps(&self.definition.beside, at, program, &main.env)?;
         self.temporary.assign(&self.places[at].name, &mut main);
         self.as_user([vec![main], beside].concat())

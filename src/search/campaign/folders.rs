@@ -10,12 +10,13 @@ use basics::Error;
 
 use super::night::{Attempt, NIGHT, nights};
 use super::{PLANS_FOLDER, SUMMARY_FILE, Summary};
+use crate::store::code_coverage::LCOV_FILE;
 use crate::store::{self, StoreError};
 
 /// NFS shares the lock of a file between hosts, but not that of a folder.
 const LOCK_FILE: &str = ".lock";
 /// What a campaign writes besides its runs, its summary and its lock.
-const OTHER_FILES: [&str; 3] = ["summary.txt", "report.html", "junit.xml"];
+const OTHER_FILES: [&str; 4] = ["summary.txt", "report.html", "junit.xml", LCOV_FILE];
 
 /// A campaign's folder, locked against other processes.
 #[derive(Debug)]
@@ -106,6 +107,7 @@ fn own_entries(folder: &Path) -> Vec<PathBuf> {
     let is_own = |entry: &fs::DirEntry| {
         let name = entry.file_name().to_string_lossy().into_owned();
         entry.file_type().is_ok_and(|kind| match kind.is_dir() {
+            true if name == super::pool::FOLDER => true,
             true => {
                 name.split('-').take(2).all(is_number) && entry.path().join("plan.toml").is_file()
             }
@@ -275,7 +277,7 @@ fn of_earlier_nights<'a>(stored: &'a [Stored], now: &Attempt) -> Vec<&'a Stored>
     stored.iter().filter(|it| !is_needed(it)).collect()
 }
 
-fn size(path: &Path) -> u64 {
+pub(super) fn size(path: &Path) -> u64 {
     walkdir::WalkDir::new(path)
         .into_iter()
         .filter_map(|it| it.ok()?.metadata().ok())

@@ -16,17 +16,20 @@ use checkers::Verdict;
 
 use super::budget::{Budget, Overheads, one_run_needs, still_fits};
 use super::planner::{Lessons, Purpose};
+use super::pool::Pool;
 use super::sequence::Sequence;
 use super::shortfall::THIN_PERCENT;
 use super::{CampaignError, Cell, Doubt, Omission, Summary};
 use crate::interrupt::Interrupt;
 use crate::notice::Notice;
-use crate::plan::format::Plan;
+use crate::plan::format::{Counters, Plan};
 use crate::plan::images::Booted;
+use crate::run::code_coverage;
 use crate::search::rate::Rate;
 use crate::search::run_summary::RunSummary;
 use crate::search::runner::{Finished, Runner};
 use crate::search::shrink::plan_file;
+use crate::store::code_coverage::Gap;
 use crate::store::{LEAK, StoreError};
 use crate::units::ms;
 use background::Background;
@@ -180,6 +183,8 @@ impl Campaign {
             true => Runner::paced(folder, interrupt),
             false => Runner::new(folder, self.summary.jobs, interrupt),
         };
+        let mut pool = Pool::of_campaign(folder);
+        runner.counters = Counters::Pooled(pool.folder.clone());
         let (mut background, mut waiting) = (Background::new(self.due_retests()), None);
         loop {
             background.tend(&mut self, &runner, on_progress);
@@ -192,7 +197,11 @@ impl Campaign {
                 }
             }
             if runner.is_idle() && background.is_idle() {
+                pool.finish(&mut self.summary.code_coverage);
                 return self.finish(interrupt.asked());
+            }
+            if pool.tend(&mut self.summary.code_coverage) {
+                on_progress(Progress::Changed(&self.summary));
             }
             // The length of scenarios depends on the cluster, so they may outlast the time.
             self.is_ending |= !interrupt.asked() && (self.has_failed_fast() || self.is_due());
@@ -406,6 +415,9 @@ impl Campaign {
                     )
                 });
         }
+        if code_coverage::is_unpooled(finished.outcome.folder.path()) {
+            self.summary.code_coverage.note(Gap::Lost);
+        }
         let cell = &mut self.cells[job.cell];
         if job.purpose == Purpose::Measuring {
             cell.measure(&finished);
@@ -453,6 +465,10 @@ impl Campaign {
         }
         let is_evidence =
             self.rules.keep_all || !run.is_valid() || run.has_new_report(&self.summary.runs);
+        if is_evidence && code_coverage::read_run(finished.outcome.folder.path()) {
+            let unwritten = crate::report::write(&finished.outcome);
+            finished.outcome.complaints.extend(unwritten);
+        }
         let mut run = finished.close(is_evidence)?;
         if let Some(signature) = &run.signature
             && !self.summary.failures.iter().any(|it| it.signature == *signature)

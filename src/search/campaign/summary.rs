@@ -23,6 +23,7 @@ use crate::migrate;
 use crate::plan::accepted::Accepted;
 use crate::search::instrumentation::Instrumentation;
 use crate::search::run_summary::RunSummary;
+use crate::store::code_coverage::CodeCoverage;
 
 pub(crate) const SUMMARY_FILE: &str = "campaign.json";
 const VERSION: u32 = 1;
@@ -128,6 +129,9 @@ pub(crate) struct Summary {
     /// The assertions and failpoints that the runs reached or not, by cell.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub inside: BTreeMap<String, Instrumentation>,
+    /// Which of the systems' code ran, if that was measured.
+    #[serde(default, skip_serializing_if = "CodeCoverage::is_empty")]
+    pub(crate) code_coverage: CodeCoverage,
     /// When each abstract cluster state was first seen, by cell.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) cluster_states: BTreeMap<String, ClusterStates>,
@@ -300,6 +304,7 @@ impl Summary {
         self.against_began = Some(earlier.began.clone());
         self.against_timings = CellTimings::all(earlier);
         self.earlier_resources = earlier.resources.clone();
+        self.code_coverage.compare(&earlier.code_coverage);
         for cell in &self.cells {
             if let Some(states) = earlier.cluster_states.get(&cell.name) {
                 self.cluster_states

@@ -8,6 +8,7 @@ use basics::{Error, Result};
 
 use crate::report::campaign::{View, junit, markdown};
 use crate::search::campaign::{RUNS_UNLIMITED, SUMMARY_FILE, Summary};
+use crate::store::code_coverage::LCOV_FILE;
 use crate::store::output::{Output, Outputs};
 
 /// A report shows what it is within this many bytes.
@@ -61,7 +62,7 @@ impl Reports {
     /// Claims the reports of a summary that is saved in `folder`, where the XML goes by default.
     pub(crate) fn beside(folder: &Path, junit: Option<&Path>, page: Option<&Path>) -> Result<Self> {
         let mut outputs = Outputs::new(Vec::new);
-        for name in [SUMMARY_FILE, "summary.txt", "report.html"] {
+        for name in [SUMMARY_FILE, LCOV_FILE, "summary.txt", "report.html"] {
             outputs.claim("the command itself", &folder.join(name))?;
         }
         Reports::among(

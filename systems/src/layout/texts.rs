@@ -139,9 +139,10 @@ impl Kind {
                 "user" | "password" | "database" | "master_name",
             ]
             | ["client", _, "dialect", "session", _] => Kind::Setting,
-            ["options", _, "file"] | ["program", "install"] | ["versions", _, "install"] => {
-                Kind::Advice
-            }
+            ["options", _, "file"]
+            | ["program", "install"]
+            | ["versions", _, "install"]
+            | ["code_coverage", "code" | "tools", ..] => Kind::Advice,
             [
                 "client",
                 _,

@@ -41,6 +41,8 @@ pub enum Lacks {
     HugePages,
     /// A Docker engine.
     Docker,
+    /// The LLVM tools that fit the Rust compiler.
+    RustsLlvmTools,
     /// An x86-64 processor.
     X86,
     /// A dynamically linked build.
