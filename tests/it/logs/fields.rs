@@ -60,9 +60,9 @@ fn an_unknown_field_of_an_update_stops_the_verdict() {
         (&numbered(":was 3", "", ""), "--model cas-register --field ignore=was", 1, "INVALID"),
         // A length of time that reads have too is a latency, or a setting of the clients.
         (&spans("duration=5", ""), KV, 2, "ROLE=duration"),
-        (&spans("timeout=5", ""), KV, 2, "ROLE=timeout"),
+        (&spans("timeout_ms=5", ""), KV, 2, "ROLE=timeout_ms"),
         (&spans("duration_ms=5", "duration_ms=7"), KV, 1, "INVALID"),
-        (&spans("timeout=5", "timeout=5"), KV, 1, "INVALID"),
+        (&spans("timeout_ms=5", "timeout_ms=5"), KV, 1, "INVALID"),
         (&events("write value=1 timeout=5 >; read > value=null"), REGISTER, 2, "ROLE=timeout"),
         (&events("write value=1 timeout=5 >; read timeout=2 > value=null"), REGISTER, 1, "INVALID"),
     ]);

@@ -514,6 +514,7 @@ fn role_with(column: &Column, value: &Value) -> Option<Role> {
         }
         (Role::Return, Value::Bool(_)) => Some(Role::Ok),
         (Role::Call, Value::Bool(_)) => None,
+        _ if (column.side, column.weight) == (Side::Invocation, Weight::Span) => None,
         (Role::Argument, Value::Bool(_)) if column.name.eq_ignore_ascii_case("written") => None,
         _ => role,
     }
