@@ -5,6 +5,7 @@ use basics::{Error, Result};
 use super::{interrupt, print_json, print_verdict, remark};
 use crate::exit::Exit;
 use crate::interrupt::Interrupt;
+use crate::judge::checks::needs_real_time;
 use crate::judge::outcome::Outcome;
 use crate::options::OutputArgs;
 use crate::plan;
@@ -146,7 +147,8 @@ fn tell(outcome: &Outcome, output: &OutputArgs) {
                 "to find its cause: {}",
                 command_on("explain", &outcome.folder.path().to_string_lossy())
             ));
-            if let Some(options) = outcome.plan.debugger_options() {
+            let is_measured = (outcome.judged.iter()).any(|(_, it)| needs_real_time(&it.report));
+            if let Some(options) = outcome.plan.debugger_options().filter(|_| !is_measured) {
                 inform(format_args!(
                     "to debug it: {} {options}",
                     outcome.replay_command()

@@ -6,7 +6,7 @@ use checkers::analyses::{Analysis, AnalysisContext, Consistency};
 use checkers::judge::Judgement;
 use checkers::models::ModelKind;
 use checkers::results::Concern;
-use checkers::results::{Check, Counterexample};
+use checkers::results::{Check, Counterexample, Report};
 use checkers::{Cancel, JudgeError, Limits, Verdict};
 
 use super::record::{Record, settled_index};
@@ -91,6 +91,11 @@ pub(super) fn violation_in_notes(record: &Record<'_>) -> Option<Check> {
         _ => None,
     });
     results.find(|check| check.verdict == Verdict::Invalid)
+}
+
+/// Returns whether a report's violation is a measurement, which a deterministic run cannot repeat.
+pub(crate) fn needs_real_time(report: &Report) -> bool {
+    (report.leading()).is_some_and(|it| matches!(it.name, bounds::NAME | waits::NAME))
 }
 
 /// One check over the record of a run.

@@ -27,6 +27,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode};
 use super::diagnosis;
 use super::lamport::Diagram;
 use super::proof::still_holds;
+use crate::judge::checks::needs_real_time;
 use crate::judge::checks::raft::Rulings;
 use crate::judge::coverage::coverage;
 use crate::judge::diagnosis::{Diagnosis, Scene};
@@ -219,7 +220,7 @@ impl Page<'_> {
             }
             @if self.is_in_folder { p.muted { "To repeat the run, in the folder of this page:" } }
             pre.command title="repeats it; click to select" { (self.command) }
-            @if let (Some(options), Verdict::Invalid, true) = (self.plan.and_then(Plan::debugger_options), verdict, self.is_in_folder) {
+            @if let (Some(options), Verdict::Invalid, true) = (self.plan.and_then(Plan::debugger_options), verdict, self.is_in_folder && !needs_real_time(self.report)) {
                 p.muted { "Add " code { (options) } " to stop at the failure in a debugger." }
             }
             @if verdict == Verdict::Invalid { (issue::markup(&self.evidence(facts, heading.as_ref()), self.recipe)) }
