@@ -148,3 +148,34 @@ fn the_scripts_of_released_reports_run_and_that_of_a_node_does_not() {
         assert_eq!(browser.eval("document.title"), "quiet");
     }
 }
+
+#[test]
+fn downloads_that_nobody_reads_hold_up_no_other_request() {
+    let store = store();
+    fs::create_dir(store.path().join("big")).unwrap();
+    fs::write(store.path().join("big/file"), vec![1; 48 << 20]).unwrap();
+    fs::write(store.path().join("small"), "a few bytes").unwrap();
+    let (_server, address) =
+        Server::start(&["serve", "--port", "0", "--store", text(store.path())]);
+    let begin = |path: &str| {
+        let (mut stream, mut status) = (TcpStream::connect(&address).unwrap(), [0; 12]);
+        write!(stream, "GET {path} HTTP/1.0\r\nhost: {address}\r\n\r\n").unwrap();
+        stream.read_exact(&mut status).unwrap();
+        assert_eq!(&status, b"HTTP/1.0 200");
+        stream
+    };
+    let held = Vec::from_iter(
+        [["/big?archive"; 8], ["/big/file"; 8]]
+            .concat()
+            .into_iter()
+            .map(begin),
+    );
+
+    let get = |request| ask(&address, request, &address);
+    assert!(get("GET /small").ends_with("a few bytes"));
+    assert!(get("GET /").starts_with("HTTP/1.0 200"));
+    assert!(get("GET /big?archive").starts_with("HTTP/1.0 503"));
+    // Had those answers waited until the server gave a download up, the oldest would end early.
+    let more = std::io::copy(&mut (&held[0]).take(32 << 20), &mut std::io::sink());
+    assert_eq!(more.unwrap(), 32 << 20);
+}

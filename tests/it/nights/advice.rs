@@ -75,6 +75,26 @@ fn a_campaign_that_ran_out_of_time_asks_for_more_time() {
 
 #[test]
 #[ignore = "slow, in CI"]
+fn what_left_a_merge_incomplete_is_named() {
+    let (_lock, store) = (cluster_lock(), store());
+    let here = store.path();
+    sh(here, &format!("{CALM} --runs 1"));
+    sh(
+        here,
+        "mkdir torn; head -c 99 runs/*/campaign.json > torn/campaign.json",
+    );
+    sh(here, "whitewater merge runs torn --out first").expect(4);
+    let advice = Results(here.join("first")).advice();
+    let is_named = advice.starts_with("Mend what left it incomplete") && advice.contains("torn");
+    assert!(is_named, "{advice}");
+
+    let again = CALM.replace("--seed 1", "--seed 2 --runs 1 --store torn");
+    sh(here, &format!("rm -r torn; {again}"));
+    sh(here, "whitewater merge runs torn").says(&["2 runs made"]);
+}
+
+#[test]
+#[ignore = "slow, in CI"]
 fn a_campaign_that_an_option_limits_asks_to_drop_that() {
     if !has_namespaces() {
         return;
