@@ -394,6 +394,19 @@ def deposal(claim, node, term, when, leader, old, successor, new):
     require(all(term_of(note) != int(term) for note in wins), "the term had a leader")
 
 
+@sentence(r"([a-z -]+): after fault (\d+), the wait from (\S+) s took (?:more than )?(\d+) ms, and `(\w+)` allows (\d+)")
+def long_wait(claim, what, fault, start, took, field, limit):
+    require(claim.cited[0]["value"]["id"] == int(fault), "it cites another fault")
+    require(claim.history.notes("timed")[-1]["value"]["limits"][field] == int(limit), "the limit is another")
+    # The time is rounded to 10 ms.
+    from_ns = float(start) * 1e9 + 5e6
+    require(int(limit) - 10 < (claim.at_ns - from_ns) / 1e6 <= int(took) + 1, "the wait had another length")
+    if not what.startswith("catch-up"):
+        updates = [(call, answer) for call, answer in claim.history.acknowledged() if changes_state(call, answer)]
+        is_served = any(from_ns < call["time"] and answer["time"] < claim.at_ns for call, answer in updates)
+        require(not is_served, "an update succeeded in that time")
+
+
 @sentence(r'"(.*)" failed in (\S+) at (\S+) s(?: \((.*)\))?')
 def failed_assertion(claim, message, who, when, place):
     note = claim.note_of_its_time("failed-assertion")["value"]

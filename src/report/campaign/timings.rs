@@ -19,7 +19,7 @@ pub(super) fn slower(summary: &Summary) -> Vec<String> {
             .filter(|it| it.trend == Trend::Slower)?;
         let ([before, now], runs) = (shift.medians_ms?.map(milliseconds), shift.runs);
         let mut line = format!(
-            "SLOWER {}: the median rose from {before} to {now} ms, in {} and {} runs",
+            "SLOWER {}: the median rose from {before} to {now} ms, by {} earlier and {} new runs",
             summary.about(&row.cell, &row.wait.words()),
             runs[0],
             runs[1]

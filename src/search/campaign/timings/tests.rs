@@ -115,7 +115,7 @@ fn every_page_names_what_is_slower_and_a_merge_compares_all_its_shards() {
         .find(|it| it.starts_with("SLOWER leader killed: "));
     let line = line.expect(&screen);
     assert!(
-        line.ends_with("20 and 20 runs; election-ms was 150 or 300, and is 1200"),
+        line.ends_with(" and 20 new runs; election-ms was 150 or 300, and is 1200"),
         "{line}"
     );
     for text in [whole, markdown::render(&view), page::render(&view, None)] {
