@@ -67,6 +67,7 @@ pub(crate) fn render(view: &View<'_>, address: Option<&str>) -> String {
             @if !closed.is_empty() { h2 { "Problems that are not open" } (problems("closed", closed, link)) }
             @if !view.problems.is_empty() { p.muted { (legend(summary)) } }
             (standing(&view.standing))
+            @for it in &view.measured { (it.markup()) }
             section #coverage {
                 h2 { "Coverage" }
                 @for it in view.cells.iter().take(ROWS_MAX) { (cell(view, it)) }
@@ -74,7 +75,6 @@ pub(crate) fn render(view: &View<'_>, address: Option<&str>) -> String {
                 @for note in view.notes.iter().take(ROWS_MAX) { p.muted { (with_code(note)) } }
                 (left_out(view.notes.len()))
             }
-            @for it in &view.measured { (it.markup()) }
             (shards(summary))
             (runs(view, link))
         }
