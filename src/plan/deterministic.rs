@@ -69,7 +69,7 @@ impl Plan {
     pub(crate) fn debugger_options(&self) -> Option<&'static str> {
         match self.deterministic {
             Some(_) => Some("--gdb"),
-            None if self.images.is_some() => None,
+            None if self.images.is_some() || self.seeks_growth => None,
             None => self
                 .real_option()
                 .is_none()

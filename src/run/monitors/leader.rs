@@ -49,6 +49,8 @@ pub(crate) struct LeaderMonitor {
     /// The role probe of each node.
     pub probes: Vec<RoleProbe>,
     seen: Mutex<Seen>,
+    /// The text of each node's answer to the last poll. It is empty if there was none.
+    texts: Mutex<Vec<String>>,
 }
 
 #[derive(Debug, Default)]
@@ -107,6 +109,7 @@ impl LeaderMonitor {
     ) -> Self {
         let seen = Mutex::default();
         LeaderMonitor {
+            texts: vec![String::new(); probes.len()].into(),
             nodes,
             raft_group,
             probes,
@@ -149,6 +152,15 @@ impl LeaderMonitor {
     pub(crate) fn denies_leading(&self, node: &str) -> bool {
         let denies = |at: usize| self.seen.lock().denials.get(at) == Some(&true);
         self.index_of(node).is_some_and(denies)
+    }
+
+    /// Returns what the node at this place has answered to the last poll.
+    pub(crate) fn last_answer(&self, at: usize) -> Option<String> {
+        self.texts
+            .lock()
+            .get(at)
+            .filter(|it| !it.is_empty())
+            .cloned()
     }
 
     fn index_of(&self, node: &str) -> Option<usize> {
@@ -349,6 +361,7 @@ impl LeaderMonitor {
             if (reported.borrow_mut()).should_report(at, &answer, Instant::now()) {
                 on_change(Change::Role(&self.nodes[at], &answer, &text));
             }
+            self.texts.lock()[at] = text;
             answer
         };
         while signal.phase() != Phase::Over {

@@ -10,6 +10,7 @@ use futures_util::future::join_all;
 use nix::time::ClockId;
 use systems::definition::{Growth, Number, Probe};
 
+use super::leader::LeaderMonitor;
 use crate::notes::usage::{Sample, Series, Usage};
 use crate::plan::format::Plan;
 use crate::run::backends::Backend;
@@ -25,8 +26,9 @@ use local::Processes;
 /// scenario `growth` must tell its activities apart, so it samples more often.
 const USUAL_PACE: (Duration, u32) = (Duration::from_secs(1), 1_000);
 const QUIET_PACE: (Duration, u32) = (Duration::from_millis(500), 100);
-/// What is costly happens only in one of so many samples.
-const COSTLY_EVERY: usize = 5;
+/// A command runs, and a node's processes are searched for, only in one of so many samples.
+const COMMAND_EVERY: usize = 5;
+const SEARCH_EVERY: usize = 20;
 
 /// The sampler of a run.
 pub(crate) struct Sampler<'a> {
@@ -49,6 +51,8 @@ enum Source<'a> {
     Folder(&'a Path),
     /// In the answer to the node's probe at this place.
     Answer(usize, &'a Number),
+    /// In the last answer about its role of the node at this place in its group.
+    Role(&'a LeaderMonitor, usize, &'a Number),
     OutOfReach,
 }
 
@@ -56,7 +60,7 @@ impl<'a> Sampler<'a> {
     pub(crate) fn new(
         plan: &Plan,
         backend: &'a dyn Backend,
-        places: impl Iterator<Item = (&'a System, usize)>,
+        groups: impl Iterator<Item = (&'a System, &'a LeaderMonitor)>,
     ) -> Result<Self> {
         let mut sampler = Sampler {
             backend,
@@ -65,8 +69,9 @@ impl<'a> Sampler<'a> {
             usage: Usage::default(),
         };
         sampler.usage.is_quiet = plan.seeks_growth;
-        for (system, at) in places {
-            sampler.add_node(plan, system, at)?;
+        for (system, roles) in groups {
+            (0..system.nodes_count())
+                .try_for_each(|at| sampler.add_node(plan, system, roles, at))?;
         }
         if sampler.nodes.is_empty() {
             let series = Growth::BUILT_IN.map(|measure| Series {
@@ -80,7 +85,13 @@ impl<'a> Sampler<'a> {
         Ok(sampler)
     }
 
-    fn add_node(&mut self, plan: &Plan, system: &'a System, at: usize) -> Result<()> {
+    fn add_node(
+        &mut self,
+        plan: &Plan,
+        system: &'a System,
+        roles: &'a LeaderMonitor,
+        at: usize,
+    ) -> Result<()> {
         let (definition, place) = (&system.definition, system.place(at));
         let mut sources = vec![
             (Growth::MEMORY, Source::Processes(Processes::memory_bytes)),
@@ -93,14 +104,14 @@ impl<'a> Sampler<'a> {
         ];
         let mut probes: Vec<(&Probe, NodeProbe)> = Vec::new();
         for (name, number) in &definition.growth.numbers {
-            let Some(probe) = definition.probe_of(number) else {
+            let Some(probe) = &number.ask else {
+                sources.push((name, Source::Role(roles, at, number)));
                 continue;
             };
             let known = probes.iter().position(|it| it.0 == probe);
             sources.push((name, Source::Answer(known.unwrap_or(probes.len()), number)));
             if known.is_none() {
-                let scope = system.scope(at)?.of_raft_group(system.aimed_raft_group());
-                probes.push((probe, NodeProbe::about(probe, system, at, &scope)?));
+                probes.push((probe, NodeProbe::new(probe, system, at)?));
             }
         }
         let bounds = definition.bounds(&plan.system.options, plan.seeks_growth)?;
@@ -108,7 +119,7 @@ impl<'a> Sampler<'a> {
         for (name, source) in sources {
             let obstacle = match source {
                 _ if exact::is_inside() => Some("a deterministic run holds no real measurements"),
-                Source::Answer(..) => None,
+                Source::Answer(..) | Source::Role(..) => None,
                 _ if plan.system.docker.is_some() => Some("the nodes run in containers"),
                 _ => (!plan.system.is_here()).then_some("the nodes run on other hosts"),
             };
@@ -142,11 +153,11 @@ impl<'a> Sampler<'a> {
             true => QUIET_PACE,
             false => USUAL_PACE,
         };
-        let first = Instant::now();
+        let (first, mut is_last) = (Instant::now(), false);
         for earlier in 0.. {
             let (begun, [reads, writes, ..]) = (Instant::now(), tally.counts());
             let time_ms = ms(clock.elapsed());
-            let (values, connections) = runtime.block_on(self.look(earlier % COSTLY_EVERY == 0));
+            let (values, connections) = runtime.block_on(self.look(earlier));
             let sample = Sample {
                 time_ms,
                 operations: reads + writes,
@@ -157,11 +168,12 @@ impl<'a> Sampler<'a> {
             let cost = ClockId::CLOCK_THREAD_CPUTIME_ID.now();
             let cost = cost.map_or(Duration::ZERO, Duration::from);
             self.usage.cost_us = cost.as_micros() as u64;
-            // At even intervals, a sawtooth of nearly the same period would look like a slope.
-            let pause = pause / 2 + pause * (cost.subsec_nanos() % 101) / 100;
-            if !signal.wait_until((begun + pause).max(first + cost * factor), Phase::Main) {
+            if is_last {
                 break;
             }
+            // At even intervals, a sawtooth of nearly the same period would look like a slope.
+            let pause = pause / 2 + pause * (cost.subsec_nanos() % 101) / 100;
+            is_last = !signal.wait_until((begun + pause).max(first + cost * factor), Phase::Main);
         }
         for series in &mut self.usage.series {
             match series.peak() {
@@ -173,10 +185,10 @@ impl<'a> Sampler<'a> {
     }
 
     /// Returns a value for each series, and the count of connections.
-    async fn look(&mut self, may_cost: bool) -> (Vec<Option<i64>>, u64) {
+    async fn look(&mut self, earlier: usize) -> (Vec<Option<i64>>, u64) {
         let is_quiet = self.usage.is_quiet;
         for node in &mut self.nodes {
-            if may_cost || !node.processes.is_single() {
+            if earlier % SEARCH_EVERY == SEARCH_EVERY - 1 || !node.processes.is_single() {
                 node.processes = Processes(self.backend.pids(node.name));
             }
         }
@@ -194,19 +206,24 @@ impl<'a> Sampler<'a> {
             Some(used.map(u64::cast_signed))
         }));
         let ask = async |(probe, asked): &(&Probe, NodeProbe)| match probe {
-            Probe::Command(_) if !may_cost && !is_quiet => None,
+            Probe::Command(_) if !is_quiet && !earlier.is_multiple_of(COMMAND_EVERY) => None,
             _ => Some(asked.ask().await),
         };
         let of_nodes = (self.nodes.iter()).map(|node| join_all(node.probes.iter().map(&ask)));
         let answers = join_all(of_nodes).await;
         for (result, (node, source)) in results.iter_mut().zip(&self.sources) {
-            if let Source::Answer(probe, number) = source {
-                let answer = answers[*node][*probe].clone();
-                *result = answer.map(|answer| number_in(&answer?, number));
-            }
+            let silent = || Error::failed("the node did not answer the request of [roles]");
+            let (answer, number) = match source {
+                Source::Answer(probe, number) => (answers[*node][*probe].clone(), number),
+                Source::Role(roles, at, number) => {
+                    (Some(roles.last_answer(*at).ok_or_else(silent)), number)
+                }
+                _ => continue,
+            };
+            *result = answer.map(|answer| number_in(&answer?, number));
         }
         let values = (results.into_iter().zip(&mut self.usage.series)).map(|(result, series)| {
-            let explain = |why: Error| _ = series.failure.get_or_insert_with(|| why.to_string());
+            let explain = |why: Error| series.failure = Some(why.to_string());
             result?.map_err(explain).ok()
         });
         (values.collect(), connections)

@@ -79,11 +79,6 @@ impl Number {
 }
 
 impl Definition {
-    /// Returns the request for a number.
-    pub fn probe_of<'a>(&'a self, number: &'a Number) -> Option<&'a Probe> {
-        (number.ask.as_ref()).or(self.roles.as_ref().map(|roles| &roles.ask))
-    }
-
     /// Returns the bounds with these options. `is_quiet` adds those of the scenario `growth`.
     ///
     /// # Errors
@@ -125,7 +120,7 @@ impl Definition {
         for (name, number) in &growth.numbers {
             let why = if Growth::BUILT_IN.contains(&&**name) {
                 "Whitewater samples this itself; choose another name"
-            } else if self.probe_of(number).is_none() {
+            } else if number.ask.is_none() && self.roles.is_none() {
                 "expected `ask`, since there is no [roles] whose request it could use"
             } else {
                 continue;

@@ -142,7 +142,8 @@ impl Monitors<'_> {
             clock,
             ..
         } = self.run;
-        let sampler = Sampler::new(plan, cluster.backend, cluster.places());
+        let groups = cluster.groups.iter().map(|it| (it.system, &*it.leaders));
+        let sampler = Sampler::new(plan, cluster.backend, groups);
         match sampler.and_then(|it| it.run(signal, clock, &clients.tally)) {
             Ok(usage) => self.run.note(usage),
             Err(error) => (self.run).note_skip(&format!("the nodes were not sampled: {error}")),

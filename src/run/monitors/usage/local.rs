@@ -5,7 +5,7 @@ use std::path::Path;
 
 use basics::{Context, Error, Result};
 use procfs::FromRead;
-use procfs::process::{Stat, StatM};
+use procfs::process::StatM;
 use walkdir::os::unix::MetadataExt;
 
 /// A directory with more entries is not measured.
@@ -26,8 +26,10 @@ impl Processes {
 
     pub(super) fn threads(&self) -> Result<u64> {
         self.sum(|pid| {
-            let stat = Stat::from_file(format!("/proc/{pid}/stat")).map_err(Error::failed)?;
-            Ok(stat.num_threads.unsigned_abs())
+            // Each thread's directory links to it, besides the usual two.
+            let folder = format!("/proc/{pid}/task");
+            let facts = fs::metadata(&folder).or_failed(format!("failed to read {folder}"))?;
+            Ok(std::os::unix::fs::MetadataExt::nlink(&facts).saturating_sub(2))
         })
     }
 
