@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use faults::kinds::Kind;
 use histories::{FaultSpan, History};
 use serde::{Deserialize, Serialize};
-use systems::definition::Growth as Table;
+use systems::definition::Growth;
 
 use super::spans::is;
 use crate::notes::Note;
@@ -48,7 +48,7 @@ pub(crate) struct Trends {
     /// How many `operations`, `elections` and reset `connections` it had, and its `time` in milliseconds.
     pub activity: BTreeMap<Driver, u64>,
     /// The measures that kept growing.
-    pub growing: BTreeMap<String, Growth>,
+    pub growing: BTreeMap<String, Increase>,
     /// Those that did not. One that is in neither had too few samples, or the run was too short.
     pub level: Vec<String>,
     /// Whether the workload itself stores more and more.
@@ -58,7 +58,7 @@ pub(crate) struct Trends {
 
 /// A measure that kept growing.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Growth {
+pub(crate) struct Increase {
     /// What its increases coincided with.
     pub with: Driver,
     /// Whether that explains less than half of them, and is only the best guess.
@@ -147,7 +147,7 @@ impl Trends {
                 Some((&*series.node, Trend::of(series.points.get(..points)?)?))
             });
             let nodes = Vec::from_iter(nodes);
-            match Growth::of(name, &nodes, counts) {
+            match Increase::of(name, &nodes, counts) {
                 Some(growth) => _ = trends.growing.insert(name.to_owned(), growth),
                 None if nodes.is_empty() => {}
                 None => trends.level.push(name.to_owned()),
@@ -157,7 +157,7 @@ impl Trends {
     }
 }
 
-impl Growth {
+impl Increase {
     /// Looks at the sum of the nodes, and then at each, since the others' noise may hide it.
     fn of(measure: &str, nodes: &[(&str, Trend)], counts: &Counts) -> Option<Self> {
         let grows = |trend: &Trend, nodes| trend.keeps_growing(least_rise(measure, trend, nodes));
@@ -166,7 +166,7 @@ impl Growth {
         let growing = (nodes.iter()).filter(|(_, trend)| sum.is_some() || grows(trend, 1));
         let (node, trend) = growing.max_by_key(|(_, trend)| trend.rise().size())?;
         let (with, misfit) = counts.driver(sum.as_ref().unwrap_or(trend))?;
-        Some(Growth {
+        Some(Increase {
             with,
             is_guess: misfit > 0.5,
             node: (*node).to_owned(),
@@ -180,8 +180,8 @@ impl Growth {
 /// creep up by less.
 fn least_rise(measure: &str, trend: &Trend, nodes: i64) -> i64 {
     match plain_name(measure) {
-        Table::MEMORY => (nodes << 20).max(trend.rise().from / 20),
-        Table::DATA => nodes * (16 << 10),
+        Growth::MEMORY => (nodes << 20).max(trend.rise().from / 20),
+        Growth::DATA => nodes * (16 << 10),
         _ => 5 + nodes,
     }
 }
@@ -261,7 +261,7 @@ fn plain_name(measure: &str) -> &str {
 
 /// Returns whether a measure is in bytes.
 pub(crate) fn is_size(measure: &str) -> bool {
-    matches!(plain_name(measure), Table::MEMORY | Table::DATA)
+    matches!(plain_name(measure), Growth::MEMORY | Growth::DATA)
 }
 
 /// Writes a value of a measure: `17`, `1.5 MiB`.

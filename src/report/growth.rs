@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::measured::Measured;
-use crate::judge::growth::{Driver, Growth, Resources, Trends, quantity};
+use crate::judge::growth::{Driver, Increase, Resources, Trends, quantity};
 use crate::search::campaign::Summary;
 use crate::search::campaign::growth::Use;
 use crate::units::amount;
@@ -11,6 +11,8 @@ use crate::units::amount;
 const ID: &str = "growth";
 const TITLE: &str = "What the nodes used";
 const NONE: &str = "–";
+const UNJUDGED: &str =
+    "not shown: whether anything grows, since there were too few rounds or samples";
 const HOW_TO_JUDGE: &str = "Only the scenario growth tells what keeps growing: --scenarios growth.";
 
 /// Returns what a reader of a run's headline must not miss.
@@ -22,9 +24,7 @@ pub(crate) fn warnings(run: &Resources) -> Vec<String> {
     let unchecked = unchecked.map(|it| format!("not checked: the bounds on {it}"));
     let trends = run.growth.iter();
     let unjudged = trends.filter(|it| it.growing.is_empty() && it.level.is_empty());
-    let unjudged = unjudged.map(|_| {
-        "not shown: whether anything grows, since there were too few rounds or samples".to_owned()
-    });
+    let unjudged = unjudged.map(|_| UNJUDGED.to_owned());
     growing.chain(unchecked).chain(unjudged).collect()
 }
 
@@ -57,8 +57,8 @@ pub(crate) fn of_run(run: &Resources) -> Measured {
     }
 }
 
-fn grows(measure: &str, growth: &Growth) -> String {
-    let Growth { with, node, to, .. } = growth;
+fn grows(measure: &str, growth: &Increase) -> String {
+    let Increase { with, node, to, .. } = growth;
     let [by, to] = [to.saturating_sub(growth.from), *to].map(|it| quantity(measure, it));
     let doubt = if growth.is_guess { "perhaps " } else { "" };
     format!("{doubt}with {with}, on {node} by {by} to {to}")
@@ -130,7 +130,8 @@ pub(crate) fn of_campaign(summary: &Summary, warnings: &mut Vec<String>) -> Opti
         let gaps = gaps.flat_map(|(name, it)| it.unsampled.first().map(|why| (name, why)));
         notes.extend(unsampled(gaps).iter().map(|it| summary.about(cell, it)));
     }
-    let is_unjudged = !rows.is_empty() && all().all(|it| it.judged == 0);
+    warnings.extend((is_quiet && all().all(|it| it.judged == 0)).then(|| UNJUDGED.to_owned()));
+    let lacks_scenario = !rows.is_empty() && !is_quiet;
     Some(Measured {
         id: ID,
         title: TITLE.to_owned(),
@@ -139,7 +140,7 @@ pub(crate) fn of_campaign(summary: &Summary, warnings: &mut Vec<String>) -> Opti
         notes: Vec::from_iter(
             notes
                 .into_iter()
-                .chain(is_unjudged.then(|| HOW_TO_JUDGE.into())),
+                .chain(lacks_scenario.then(|| HOW_TO_JUDGE.into())),
         ),
         figure: None,
     })

@@ -94,6 +94,23 @@ fn the_scenario_refuses_what_would_disturb_it() {
     }
 }
 
+/// The simulator cannot show this bug. Its recipe is too short to tell growth, and must say so.
+#[test]
+#[ignore = "slow, in CI"]
+fn the_zoo_finds_a_leaked_socket() {
+    if !has_namespaces() {
+        return;
+    }
+    let (_lock, store) = (cluster_lock(), store());
+    whitewater(&["zoo", "--store", text(store.path()), "leak-socket"])
+        .expect(0)
+        .says(&["exceeded the bound of 150 on descriptors"]);
+    let run = only_run(store.path());
+    assert_documented(&read_json(&run.join("verdict.json")));
+    let page = fs::read_to_string(run.join("report.html")).unwrap();
+    assert!(page.contains("not shown: whether anything grows"));
+}
+
 /// The correct server and one with all three leaks run side by side, each as a campaign of one run.
 #[test]
 #[ignore = "slow"]
@@ -104,7 +121,7 @@ fn leaks_are_reported_with_their_causes_and_the_correct_server_is_not() {
     let (_lock, folder) = (cluster_lock(), store());
     let campaign = |name: &str, bugs: &[&str]| {
         let store = folder.path().join(name);
-        let options = "campaign --scenarios growth --runs 1 --run-time 40s --nodes 3 --explain 0";
+        let options = "campaign --scenarios growth --runs 1 --run-time 40s --nodes 3 --explain 0%";
         let mut args = Vec::from_iter(options.split(' ').chain(["--store", text(&store)]));
         args.extend(bugs.iter().flat_map(|bug| ["--bug", bug]));
         (whitewater(&args), store)

@@ -25,7 +25,7 @@ pub(super) const FACTS: &[Facts] = &[
         source: "no rule of Raft",
         breaks: Property::BoundedResources,
         recipe: Recipe {
-            options: "--scenarios growth --time 12s --nodes 9",
+            options: "--scenarios growth --time 6s --nodes 9",
             schedule: "",
         },
     },
@@ -38,7 +38,7 @@ pub(super) const FACTS: &[Facts] = &[
         source: "D 6.3",
         breaks: Property::BoundedResources,
         recipe: Recipe {
-            options: "--scenarios growth --time 12s",
+            options: "--scenarios growth --time 10s",
             schedule: "",
         },
     },

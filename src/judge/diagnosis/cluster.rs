@@ -240,8 +240,7 @@ pub(super) fn excesses(scene: &Scene<'_>) -> Vec<Finding> {
         let finding = Finding::of_line(scene, SymptomKind::Anomaly.with_site(site), line);
         // It has built up over the whole run, so the last events do not explain it.
         Finding {
-            from_ns: 0,
-            focus_ns: 0,
+            from_ns: it.at_ns,
             ..finding.on([it.series.node.clone()])
         }
     };

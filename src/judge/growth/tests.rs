@@ -48,7 +48,11 @@ impl Made {
     }
 
     /// Judges a count that has this value at each node and point. Some samples fail, and some are spikes.
-    fn judge(&mut self, noise: u64, value: impl Fn(&Counts, u64, usize) -> u64) -> Option<Growth> {
+    fn judge(
+        &mut self,
+        noise: u64,
+        value: impl Fn(&Counts, u64, usize) -> u64,
+    ) -> Option<Increase> {
         let mut usage = Usage::default();
         usage.series.extend((0..NODES).map(|node| Series {
             node: format!("n{node}"),

@@ -7,9 +7,6 @@ use serde::{Deserialize, Serialize};
 use super::Summary;
 use crate::judge::growth::{Driver, Resources};
 
-/// The measures of each cell, by name.
-pub(crate) type Uses = BTreeMap<String, BTreeMap<String, Use>>;
-
 /// One measure, over the runs of a cell.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -28,9 +25,9 @@ pub(crate) struct Use {
     pub unsampled: BTreeSet<String>,
 }
 
-/// Derives them from the runs.
-pub(super) fn uses(summary: &Summary) -> Uses {
-    let mut all = Uses::new();
+/// Returns the measures of each cell, by name.
+pub(super) fn uses(summary: &Summary) -> BTreeMap<String, BTreeMap<String, Use>> {
+    let mut all = BTreeMap::new();
     for run in &summary.runs {
         if let Some(resources) = &run.resources {
             count(all.entry(run.cell.clone()).or_default(), resources);

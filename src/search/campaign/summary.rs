@@ -13,7 +13,7 @@ use super::budget::Budget;
 use super::cell::Build;
 use super::cluster_states::ClusterStates;
 use super::coverage::{Coverage, Reach, Untried};
-use super::growth::{self, Uses};
+use super::growth::{self, Use};
 use super::problem::{Inherited, Problem};
 use super::scope::Scope;
 use super::timings::{CellTimings, Offered, WaitRow};
@@ -137,10 +137,10 @@ pub(crate) struct Summary {
     pub(crate) cluster_states: BTreeMap<String, ClusterStates>,
     /// What the nodes used and what kept growing, by cell and measure. It is derived from `runs`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) resources: Uses,
+    pub(crate) resources: BTreeMap<String, BTreeMap<String, Use>>,
     /// The same of the campaign that this one was compared with.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) earlier_resources: Uses,
+    pub(crate) earlier_resources: BTreeMap<String, BTreeMap<String, Use>>,
     /// The result of each run.
     pub runs: Vec<RunSummary>,
 }

@@ -68,9 +68,10 @@ pub(super) const STRATEGIES: [Strategy; 13] = [
     },
     // Single faults at fixed times, where there are no scenarios.
     Strategy {
-        share: |Planner { space, .. }, run| {
+        share: |it @ Planner { space, .. }, run| {
+            let has_growth = space.names_growth() && it.share_of_growth(run) > 0.0;
             let has_none = space.playable(&run.plan).is_empty() && space.files.is_empty();
-            3.0 * f64::from(has_none && !space.names_images() && !space.names_growth())
+            3.0 * f64::from(has_none && !space.names_images() && !has_growth)
         },
         draw: |it, run| it.stage(run, Vec::new(), None),
     },
