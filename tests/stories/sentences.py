@@ -381,6 +381,19 @@ def idle_follower(claim, node, waited, position, leader, goal):
     require(not any(from_ns < call["time"] < claim.at_ns for call, _ in claim.history.acknowledged()), "it was busy")
 
 
+@sentence(r"(\S+) exceeded the bound of (\d+|.+B) on (.+) at (\S+) s, and reached (\d+|.+B)")
+def excess(claim, node, bound, measure, when, peak):
+    usage = claim.notes("usage")[-1]["value"]
+    series = next(it for it in usage["series"] if (it["node"], it["measure"]) == (node, measure))
+    highs = [(at_ms, point[1]) for at_ms, point in zip(usage["times_ms"], series["points"], strict=True) if point]
+    first_ms = next((at_ms for at_ms, high in highs if high > series["bound"]), None)
+    require(first_ms is not None and first_ms * 10**6 == claim.at_ns, "it was first above its bound at another time")
+    require(is_time(when, claim.at_ns), "it names another time")
+    # Sizes are rounded.
+    counts = (str(series["bound"]), str(max(high for _, high in highs)))
+    require(bound.endswith("B") or (bound, peak) == counts, "the note says otherwise")
+
+
 @sentence(
     r"(\S+) deposed a healthy leader: it began term (\d+) at (\S+) s, although (\S+) \(term (\d+)\) had taken updates "
     r"without a pause since \S+ s; the next leader was (\S+) \(term (\d+)\)"
