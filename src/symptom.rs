@@ -46,6 +46,8 @@ pub(crate) enum SymptomKind {
     NodeDown,
     StuckReplica,
     NoProgress,
+    /// A node used more than its definition allows.
+    ExceededBound,
 }
 
 /// The role of a node when it answered. A node that serves stale reads in one of these roles
@@ -72,7 +74,7 @@ pub(crate) struct Symptom {
     pub at: Option<Responder>,
     /// The message and frame of a crash or of an error that keeps a node down, an assertion's
     /// message, the name of a test or an anomaly, the error with which a leader refuses updates,
-    /// or the loop that a replica is stuck in.
+    /// the loop that a replica is stuck in, or the measure that exceeded its bound.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub site: Option<String>,
 }
@@ -97,10 +99,12 @@ impl SymptomKind {
 
     /// Whether two of this kind are different failures if their sites differ.
     pub(crate) fn is_known_by_site(self) -> bool {
-        use SymptomKind::{Anomaly, Crash, FailedAssertion, FailedTest, LoggedFailure};
+        use SymptomKind::{
+            Anomaly, Crash, ExceededBound, FailedAssertion, FailedTest, LoggedFailure,
+        };
         matches!(
             self,
-            Anomaly | Crash | FailedAssertion | FailedTest | LoggedFailure
+            Anomaly | Crash | ExceededBound | FailedAssertion | FailedTest | LoggedFailure
         )
     }
 

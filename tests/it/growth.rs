@@ -134,7 +134,7 @@ fn leaks_are_reported_with_their_causes_and_the_correct_server_is_not() {
     });
     let correct = correct.expect(0).says(&["none in 1 run"]);
     assert!(!correct.to_string().contains("GROWS"), "{correct}");
-    leaky.expect(1).says(&["above its bound"]);
+    leaky.expect(1).says(&["exceeded bound: "]);
 
     let merged = folder.path().join("merged");
     let [before, after, out] = [&before, &after, &merged].map(|it| text(it));

@@ -235,9 +235,9 @@ pub(super) fn excesses(scene: &Scene<'_>) -> Vec<Finding> {
         return Vec::new();
     };
     let finding = |it: bounds::Excess<'_>| {
-        let site = format!("{} above its bound", it.series.measure);
+        let symptom = SymptomKind::ExceededBound.with_site(&it.series.measure);
         let line = Line::new(it.at_ns, it.text, [Citation::Note(index)]);
-        let finding = Finding::of_line(scene, SymptomKind::Anomaly.with_site(site), line);
+        let finding = Finding::of_line(scene, symptom, line);
         // It has built up over the whole run, so the last events do not explain it.
         Finding {
             from_ns: it.at_ns,

@@ -135,6 +135,7 @@ impl Finding {
             SymptomKind::NodeDown => "A node did not serve again".into(),
             SymptomKind::StuckReplica => "A replica stopped catching up".into(),
             SymptomKind::NoProgress => "The cluster made no progress".into(),
+            SymptomKind::ExceededBound => format!("A node exceeded the bound on {site}"),
         }
     }
 }

@@ -36,6 +36,7 @@ impl Mistakes {
             Crash | FailedAssertion | LoggedFailure | NodeDown => "Crash",
             StuckReplica => "Stuck replica",
             NoProgress => "No progress",
+            ExceededBound => "Leak",
         })
     }
 
