@@ -93,10 +93,11 @@ fn reason(gap: &Gap) -> String {
         ),
         Gap::NotInEveryPart => "some of the merged campaigns have none".to_owned(),
         Gap::Lost => "the counters of a run could not be kept (hint: is the disk full?)".to_owned(),
-        Gap::Failed { program, why } => format!(
-            "failed to read the counters of {program}: {why} (hint: `code_coverage.tools` must \
-             have the tools of the compiler's version)"
-        ),
+        Gap::Failed { program, why } => {
+            let hint = " (hint: name the tools of the compiler's version in `code_coverage.tools`)";
+            let hint = if why.contains("version") { hint } else { "" };
+            format!("failed to read the counters of {program}: {why}{hint}")
+        }
         Gap::Unreadable { program, why } => {
             format!("unreadable counters of {program} were left out: {why}")
         }
@@ -154,10 +155,10 @@ fn files(coverage: &CodeCoverage) -> Measured {
     let mut table = Measured {
         id: "code-coverage",
         title: "Code coverage".to_owned(),
-        header: vec!["file", "ran", "lines", "never ran"],
+        header: vec!["file", "ran", "lines", "missed"],
         rows: all.into_iter().chain(of_files).collect(),
         notes: vec![format!(
-            "Only lines with code count. {LCOV_FILE} has each of them."
+            "{LCOV_FILE} has each line with code. What ran just before a node died may be missing."
         )],
         figure: None,
     };
@@ -233,7 +234,7 @@ fn folded(mut table: Measured, noun: &str) -> Measured {
             }
         });
         let more = amount(rest.len() as u64, &format!("more {noun}"));
-        table.notes.insert(0, format!("The JSON has the {more}."));
+        table.notes.insert(0, format!("The JSON has {more}."));
     }
     table
 }

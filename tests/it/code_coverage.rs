@@ -124,7 +124,9 @@ impl Project {
     fn survives(&self, fault: &str, source: &str) -> Value {
         fs::write(self.path("faults.toml"), FAULTS.replace("FIRST", fault)).unwrap();
         let (output, run) = self.run("--schedule faults.toml --time 2m");
-        let coverage = read_json(&run.join("verdict.json"))["run"]["code_coverage"].take();
+        let mut verdict = read_json(&run.join("verdict.json"));
+        crate::schema::assert_documented(&verdict);
+        let coverage = verdict["run"]["code_coverage"].take();
         assert_eq!(coverage["gaps"], Value::Null, "{output}");
         assert_eq!(unrun(&coverage), ["large", "small"], "{coverage}");
         let lcov = fs::read_to_string(run.join(LCOV)).unwrap();
@@ -275,6 +277,18 @@ fn what_keeps_code_from_being_measured_is_said_and_changes_no_verdict() {
         if let Some(project) = Project::of_c(flags, table) {
             project.lacks(QUIET, why);
         }
+    }
+}
+
+#[test]
+#[ignore = "slow, in CI"]
+#[cfg(target_arch = "x86_64")]
+fn a_deterministic_run_says_that_it_measures_nothing() {
+    if let Some(project) = Project::of_c(&["-mllvm", RELOCATION], "")
+        && has_namespaces()
+    {
+        let why = "a deterministic run writes no counters";
+        project.lacks(&format!("{QUIET} --deterministic"), why);
     }
 }
 

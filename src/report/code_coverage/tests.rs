@@ -26,13 +26,14 @@ fn a_comparison_names_files_and_functions_that_changed_although_lines_have_moved
     let line = "code coverage: 42.9 % of 7 lines in 2 files, and 62.5 % earlier";
     assert_eq!(headline(&tonight).unwrap(), line);
     let tables = tables(&tonight);
-    insta::assert_snapshot!(String::from_iter(tables.iter().map(Measured::text)), @r"
+    let text = String::from_iter(tables.iter().map(Measured::text));
+    insta::assert_snapshot!(text.trim(), @"
     Code coverage
-      file       ran      lines  never ran  earlier
-      all files  42.9 %   7      4          62.5 %
-      a.go       33.3 %   6      4          50.0 %
-      <new>.go   100.0 %  1      0          new
-      Only lines with code count. code-coverage.lcov has each of them.
+      file       ran      lines  missed  earlier
+      all files  42.9 %   7      4       62.5 %
+      a.go       33.3 %   6      4       50.0 %
+      <new>.go   100.0 %  1      0       new
+      code-coverage.lcov has each line with code. What ran just before a node died may be missing.
       Only earlier: gone.go.
 
     The largest functions that never ran

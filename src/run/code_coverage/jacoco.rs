@@ -28,7 +28,11 @@ pub(super) fn read(
     report.args(["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-jar"]);
     report.arg(jar).args(["report", "--xml", "report.xml"]);
     report.args(subject.code.iter().flat_map(|it| ["--classfiles", it]));
-    report.arg(format!("@{}", workshop.list(counters)?.display()));
+    // It takes no list, and the whole paths could be too long for a command line.
+    for (number, file) in counters.iter().enumerate() {
+        std::fs::copy(file, workshop.path(&number.to_string()))?;
+        report.arg(number.to_string());
+    }
     let said = workshop.run(&mut report)?;
     workshop.hear(&said);
     parse(&workshop.text("report.xml")?)
