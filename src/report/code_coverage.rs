@@ -92,7 +92,7 @@ fn reason(gap: &Gap) -> String {
              `include` or `exclude` in [code_coverage]; classes need line numbers)"
         ),
         Gap::NotInEveryPart => "some of the merged campaigns have none".to_owned(),
-        Gap::Lost => "the counters of a run could not be kept (hint: is the disk full?)".to_owned(),
+        Gap::Lost => "the counters of a run were lost (hint: is the disk full?)".to_owned(),
         Gap::Failed { program, why } => {
             let hint = " (hint: name the tools of the compiler's version in `code_coverage.tools`)";
             let hint = if why.contains("version") { hint } else { "" };

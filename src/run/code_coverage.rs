@@ -31,11 +31,12 @@ use crate::store::code_coverage::{CodeCoverage, Gap, SourceFile};
 use command::{Failure, Workshop};
 pub(in crate::run) use llvm::Compiler;
 use names::Names;
-pub(in crate::run) use python::SCRIPT as PYTHON_SCRIPT;
 
 pub(in crate::run) const FOLDER: &str = "counters";
 pub(in crate::run) const SUBJECT_FILE: &str = "subject.json";
 pub(in crate::run) const NODES: &str = "nodes";
+/// Records in the nodes, as their module `sitecustomize`, and reports as a program.
+pub(in crate::run) const PYTHON_SCRIPT: &str = include_str!("code_coverage/sitecustomize.py");
 /// Marks the counters that a pool has too.
 const POOLED_FILE: &str = "pooled";
 /// Where an adapter says why it writes no counters.
@@ -195,7 +196,7 @@ impl Subject {
         for file in written.iter().filter(is_counters) {
             match file.metadata().map_or(0, |it| it.len()) {
                 0 => {}
-                ..=FILE_BYTES_MAX => counters.push(file.clone()),
+                1..=FILE_BYTES_MAX => counters.push(file.clone()),
                 _ => coverage.note(self.unreadable("a file has over 1 GiB".to_owned())),
             }
         }

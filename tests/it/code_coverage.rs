@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use skips::{Lacks, skip};
 use tempfile::TempDir;
 
+use crate::support::ssh_hosts::Lab;
 use crate::support::{
     Output, Running, cluster_lock, command, has_namespaces, only_run, read_json, store, text,
     there_is,
@@ -246,9 +247,12 @@ fn coverage_pys_lines_survive_a_kill_and_a_fork() {
         return skip(Lacks::Program, "python3 lacks the package coverage");
     }
     let table = r#"tool = "coverage.py", code = ["node"]"#;
-    let as_module =
-        "import sys; sys.dont_write_bytecode = True; sys.path.append('SOURCES'); import node";
-    let project = Project::new("python3", &["-c", as_module], true, table);
+    let script = "import sys; sys.dont_write_bytecode = True; \
+                  sys.path += ['SOURCES', '{here}/node']; import decoy, node";
+    let project = Project::new("python3", &["-c", script], true, table);
+    // A folder with the module's name is not the module.
+    fs::create_dir(project.path("node")).unwrap();
+    fs::write(project.path("node/decoy.py"), "def decoy():\n    pass\n").unwrap();
     project.survives("kill", "node.py");
 }
 
@@ -290,6 +294,22 @@ fn a_deterministic_run_says_that_it_measures_nothing() {
         let why = "a deterministic run writes no counters";
         project.lacks(&format!("{QUIET} --deterministic"), why);
     }
+}
+
+#[test]
+#[ignore = "slow, in CI"]
+fn a_run_on_hosts_says_that_it_measures_nothing() {
+    let (_lock, Some(lab)) = (cluster_lock(), Lab::new(1)) else {
+        return;
+    };
+    let script = r#"touch "$0/first"; exec sleep 3600"#;
+    let project = Project::new("sh", &["-c", script], false, r#"tool = "go""#);
+    let [system, store] = ["tiny.toml", "runs"].map(|it| project.path(it));
+    let mut args = vec!["run", "--hosts", "h1", "--rate", "300"];
+    args.extend(["--system", text(&system), "--store", text(&store)]);
+    args.extend(QUIET.split(' '));
+    let said = ["code coverage was not measured: it needs local nodes"];
+    lab.whitewater(&args).expect(0).says(&said);
 }
 
 #[test]

@@ -7,11 +7,8 @@ use std::process::Command;
 use serde::Deserialize;
 
 use super::command::{Failure, Workshop};
-use super::{Files, Subject, name_of};
+use super::{Files, PYTHON_SCRIPT, Subject, name_of};
 use crate::store::code_coverage::Function;
-
-/// Records in the nodes, as their module `sitecustomize`, and reports as a program.
-pub(in crate::run) const SCRIPT: &str = include_str!("sitecustomize.py");
 
 pub(super) fn read(
     subject: &Subject,
@@ -24,7 +21,9 @@ pub(super) fn read(
         false => subject.program.with_file_name("python3"),
     };
     let mut report = Command::new(subject.find("python3", &[own])?);
-    report.args(["-c", SCRIPT]).arg(workshop.list(counters)?);
+    report
+        .args(["-c", PYTHON_SCRIPT])
+        .arg(workshop.list(counters)?);
     workshop.run(report.arg("report.json").args(&subject.code))?;
     let report: Report = serde_json::from_str(&workshop.text("report.json")?)
         .map_err(|why| Failure::Other(format!("coverage.py's report: {why}")))?;

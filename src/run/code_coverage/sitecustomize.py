@@ -28,7 +28,7 @@ def record(folder: Path, code: list[str]) -> None:
     # A package is matched by its name, because the program may yet extend sys.path.
     paths = [os.path.realpath(it) if os.sep in it else "*/" + it.replace(".", "/") for it in code]
     include = [path + end for path in paths for end in ("", ".py", "/*")]
-    tracer = coverage.Coverage(data_file=None, config_file=False, include=include)
+    tracer = coverage.Coverage(data_file=None, config_file=False, include=include, omit=[__file__])
     tracer.set_option("run:disable_warnings", ["no-data-collected", "already-imported"])
     # Reentrant, since a signal's handler may exit in the middle of a save.
     lock = threading.RLock()
@@ -96,18 +96,22 @@ def run_hidden_namesake() -> None:
         spec.loader.exec_module(importlib.util.module_from_spec(spec))
 
 
+def is_module(place: Path, name: str) -> bool:
+    """Returns whether `import name` leads there. Other folders often have a package's name, such as its project's."""
+    path = name.replace(".", "/")
+    is_named = place.match(f"{path}.py") or place.match(path) and (place / "__init__.py").exists()
+    return is_named and not (place.parents[name.count(".")] / "__init__.py").exists()
+
+
 def sources(code: str, measured: set[str]) -> set[str]:
     """Returns the Python files of a path or a package, also those that no node has imported."""
     if os.sep in code:
         roots = {Path(code).resolve(strict=True)}
     else:
-        ends = [code.replace(".", "/") + end for end in ("", ".py")]
-        places = (place for file in measured for place in (Path(file), *Path(file).parents))
-        roots = {place for place in places if any(map(place.match, ends))}
+        places = {place for file in measured for place in (Path(file), *Path(file).parents)}
+        roots = {place for place in places if is_module(place, code)}
         if not roots:
             print(f"warning: no node has imported {code}", file=sys.stderr)
-        # A project's folder often has the name of its package.
-        roots = {root for root in roots if not any(root in other.parents for other in roots)}
     found = {str(root) for root in roots if root.is_file()}
     for root in roots:
         for folder, folders, files in os.walk(root):

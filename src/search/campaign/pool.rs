@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::thread::{self, JoinHandle};
+use std::time::Instant;
 
 use super::folders;
 use crate::run::code_coverage;
@@ -20,11 +21,19 @@ const RUNS_MAX: usize = 500;
 /// The counters that no tool has read yet. Those of a killed campaign wait there for its resumption.
 pub(super) struct Pool {
     pub folder: PathBuf,
-    /// The size of each run's counters.
+    /// The size of each run's counters that wait.
     bytes: BTreeMap<PathBuf, u64>,
+    reading: Option<Reading>,
     rested: Instant,
     /// The programs that have written counters.
     counted: BTreeSet<String>,
+}
+
+/// It has a thread, so that runs go on starting and ending.
+struct Reading {
+    runs: BTreeSet<PathBuf>,
+    begun: Instant,
+    thread: JoinHandle<(CodeCoverage, BTreeSet<String>)>,
 }
 
 impl Pool {
@@ -34,44 +43,78 @@ impl Pool {
         Pool {
             folder: std::path::absolute(&folder).unwrap_or(folder),
             bytes: BTreeMap::new(),
+            reading: None,
             rested: Instant::now(),
             counted: BTreeSet::new(),
         }
     }
 
-    /// Reads the counters if that is due. Returns whether it was.
+    /// Ends and begins readings as they are due. Returns whether one has ended.
     pub(super) fn tend(&mut self, coverage: &mut CodeCoverage) -> bool {
         self.look();
-        let is_due = self.is_due(Instant::now());
-        if is_due {
-            self.read(coverage);
+        // No further run starts while a full pool waits.
+        let must_end = |it: &Reading| it.thread.is_finished() || self.is_full();
+        let has_ended = self.reading.as_ref().is_some_and(must_end);
+        if has_ended {
+            self.end_reading(coverage);
         }
-        is_due
+        if self.reading.is_none() && self.is_due(Instant::now()) {
+            self.begin_reading();
+        }
+        has_ended
     }
 
     /// Reads what is left after the last run.
     pub(super) fn finish(mut self, coverage: &mut CodeCoverage) {
+        self.end_reading(coverage);
         self.look();
-        self.read(coverage);
+        if !self.bytes.is_empty() {
+            self.begin_reading();
+            self.end_reading(coverage);
+        }
         let _ = fs::remove_dir_all(&self.folder);
     }
 
     fn look(&mut self) {
-        let entries = fs::read_dir(&self.folder).into_iter().flatten().flatten();
-        for whole in entries.filter(|it| !it.file_name().to_string_lossy().starts_with('.')) {
-            (self.bytes.entry(whole.path())).or_insert_with_key(|it| folders::size(it));
+        for entry in fs::read_dir(&self.folder).into_iter().flatten().flatten() {
+            let is_draft = entry.file_name().to_string_lossy().starts_with('.');
+            let run = entry.path();
+            if !is_draft && !self.reading.iter().any(|it| it.runs.contains(&run)) {
+                (self.bytes.entry(run)).or_insert_with_key(|it| folders::size(it));
+            }
         }
     }
 
-    fn is_due(&self, now: Instant) -> bool {
-        let is_full = self.bytes.len() >= RUNS_MAX || self.bytes.values().sum::<u64>() >= BYTES_MAX;
-        is_full || !self.bytes.is_empty() && now >= self.rested
+    fn is_full(&self) -> bool {
+        self.bytes.len() >= RUNS_MAX || self.bytes.values().sum::<u64>() >= BYTES_MAX
     }
 
-    fn read(&mut self, coverage: &mut CodeCoverage) {
-        let (begun, runs) = (Instant::now(), std::mem::take(&mut self.bytes));
-        let runs = Vec::from_iter(runs.into_keys());
-        let (read, counted) = code_coverage::read(&runs);
+    fn is_due(&self, now: Instant) -> bool {
+        self.is_full() || !self.bytes.is_empty() && now >= self.rested
+    }
+
+    fn begin_reading(&mut self) {
+        let runs = Vec::from_iter(std::mem::take(&mut self.bytes).into_keys());
+        self.reading = Some(Reading {
+            runs: runs.iter().cloned().collect(),
+            begun: Instant::now(),
+            thread: thread::spawn(move || code_coverage::read(&runs)),
+        });
+    }
+
+    fn end_reading(&mut self, coverage: &mut CodeCoverage) {
+        let Some(Reading {
+            runs,
+            begun,
+            thread,
+        }) = self.reading.take()
+        else {
+            return;
+        };
+        let (read, counted) = (thread.join()).unwrap_or_else(|_| (Gap::Lost.into(), [].into()));
+        let took = begun.elapsed();
+        tracing::info!(runs = runs.len(), ?took, "read counters");
+        self.rested = Instant::now() + took * REST_FACTOR;
         coverage.add(read);
         self.counted.extend(counted);
         // The boot of a crash image may end before its first counters are due.
@@ -84,17 +127,13 @@ impl Pool {
                 tracing::warn!(?run, %error, "failed to remove counters that were read");
             }
         }
-        let took = begun.elapsed().max(Duration::from_millis(10));
-        self.rested = Instant::now() + took * REST_FACTOR;
-        tracing::info!(
-            took_ms = took.as_millis(),
-            "read the counters of code coverage"
-        );
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
 
     #[test]
@@ -113,7 +152,11 @@ mod tests {
         assert_eq!(add(".unfinished", BYTES_MAX), [false, false]);
         assert_eq!(add("first", BYTES_MAX / 2), [false, true]);
         assert_eq!(add("second", BYTES_MAX / 2), [true, true]);
-        pool.finish(&mut CodeCoverage::default());
+        let mut coverage = CodeCoverage::default();
+        assert!(!pool.tend(&mut coverage) && pool.reading.is_some());
+        pool.look();
+        assert!(pool.bytes.is_empty());
+        pool.finish(&mut coverage);
         assert_eq!(fs::read_dir(campaign.path()).unwrap().count(), 0);
     }
 }
