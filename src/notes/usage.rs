@@ -114,7 +114,7 @@ mod tests {
     fn any_number_of_samples_fits_and_each_point_has_the_extremes_of_its_own() {
         let mut usage = Usage::default();
         usage.series.push(Series::default());
-        let value = |at: u64| (at % 7 > 0).then_some((at * 7_919 % 1_009) as i64);
+        let value = |at: u64| (!at.is_multiple_of(7)).then_some((at * 7_919 % 1_009) as i64);
         for at in 0..5_000 {
             let sample = Sample {
                 time_ms: at,

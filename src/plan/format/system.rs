@@ -44,7 +44,7 @@ pub struct SystemPlan {
     /// What an earlier start of the campaign has made of the default `ready.limit_ms`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) grown_start_limit_ms: Option<u64>,
-    /// What becomes of the counters for code coverage. It is the choice of whoever makes the run.
+    /// Who reads the counters for code coverage. The command that makes the run decides that.
     #[serde(skip)]
     pub(crate) counters: Counters,
     /// The bugs switched on.
@@ -80,7 +80,7 @@ pub struct SystemPlan {
     pub definition: Option<Arc<Definition>>,
 }
 
-/// What becomes of the counters that instrumented nodes write.
+/// Who reads the counters that instrumented nodes write.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) enum Counters {
     /// The run's reports have them.

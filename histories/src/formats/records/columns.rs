@@ -462,8 +462,10 @@ impl<'m> Columns<'m> {
                 )
             }
         };
-        let is_latency = weight == Weight::Span && side == Side::Completion;
-        let weight = Some(weight).filter(|_| !is_latency);
+        let weight = match (weight, side) {
+            (Weight::Span, Side::Completion) => Weight::Diagnostic,
+            _ => weight,
+        };
         let is_here = |own: &str| !own.is_empty() && plain(own).eq(plain(&path));
         let here = Vec::from_iter(self.paths.iter().filter(|(_, own)| is_here(own)));
         let mut steps = (self.paths.iter())
@@ -483,7 +485,7 @@ impl<'m> Columns<'m> {
                 Some(_) => Scope::Top,
                 None => scope,
             },
-            weight: weight.unwrap_or(Weight::Diagnostic),
+            weight,
             mapped: here.iter().map(|(role, _)| *role).collect(),
             rank: 1 + u8::from(is_standard) + 2 * u8::from(here.iter().any(|it| it.1 == path)),
             role: role.map(|it| if is_replaced(&it) { Role::Ignore } else { it }),
