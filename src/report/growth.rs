@@ -153,6 +153,9 @@ fn trend(used: &Use) -> String {
     match (used.judged, &grew[..]) {
         (0, _) => NONE.to_owned(),
         (_, []) => format!("none in {runs}"),
+        _ if used.guessed == used.grew.values().sum::<u64>() => {
+            format!("perhaps {} of {runs}", grew.join(" and "))
+        }
         _ => format!("{} of {runs}", grew.join(" and ")),
     }
 }
@@ -181,6 +184,16 @@ mod tests {
             ..RunSummary::default()
         });
         summary
+    }
+
+    #[test]
+    fn a_cause_that_every_run_has_only_guessed_is_said_to_be_a_guess() {
+        let mut summary = night(1, 90, true);
+        let trends = summary.runs[0].resources.as_mut().unwrap().growth.as_mut();
+        (trends.unwrap().growing.values_mut()).for_each(|it| it.is_guess = true);
+        summary.conclude();
+        let table = of_campaign(&summary, &mut Vec::new()).unwrap();
+        assert!(table.rows[0][3].starts_with("perhaps with connections"));
     }
 
     #[test]

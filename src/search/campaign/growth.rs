@@ -20,6 +20,8 @@ pub(crate) struct Use {
     /// In how many it kept growing, by what it grew with.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub grew: BTreeMap<Driver, u64>,
+    /// In how many of those that cause is only the best guess.
+    pub guessed: u64,
     /// Why it has no value in some runs.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub unsampled: BTreeSet<String>,
@@ -52,6 +54,7 @@ fn count(uses: &mut BTreeMap<String, Use>, run: &Resources) {
         own.judged += u64::from(growth.is_some() || trends.level.contains(name));
         if let Some(growth) = growth {
             *own.grew.entry(growth.with).or_default() += 1;
+            own.guessed += u64::from(growth.is_guess);
         }
     }
 }
