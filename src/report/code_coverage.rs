@@ -83,7 +83,7 @@ fn reason(gap: &Gap) -> String {
             let why = String::from_iter(why.iter().map(|it| format!(": {it}")));
             let hint = preparation(*tool);
             format!(
-                "no node of {program} wrote counters{why} (hint: {hint}; whitewater docs code-coverage)"
+                "no node of {program} wrote counters{why} (hint: {hint}; see `whitewater docs code-coverage`)"
             )
         }
         Gap::Rebuilt { file } => format!("{file} changed before its counters were read"),
