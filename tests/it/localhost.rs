@@ -139,7 +139,10 @@ fn localhost_and_inference_work_in_a_deterministic_run() {
 #[ignore = "slow, in CI"]
 fn without_a_switch_the_logs_or_the_writes_tell_the_leader() {
     let _lock = cluster_lock();
-    for (removed, clue) in [(&["roles"][..], "log"), (&["roles", "events"], "writes")] {
+    for (removed, clue) in [
+        (&["roles", "growth"][..], "log"),
+        (&["roles", "growth", "events"], "writes"),
+    ] {
         let mut definition: toml::Table =
             include_str!("../../systems/raft-kv.toml").parse().unwrap();
         definition.retain(|table, _| !removed.contains(&table));

@@ -263,7 +263,7 @@ fn a_broken_rule_ends_the_run_and_heads_its_diagnosis() {
 fn the_trace_stands_in_for_roles_and_events() {
     let (_lock, folder) = (cluster_lock(), store());
     let (system, schedule) = (
-        definition(folder.path(), &["roles", "events"]),
+        definition(folder.path(), &["roles", "growth", "events"]),
         folder.path().join("faults.toml"),
     );
     fs::write(&schedule, SCHEDULE).unwrap();
@@ -314,7 +314,7 @@ fn a_trace_is_checked_live_on_hosts() {
     let (_lock, folder) = (cluster_lock(), store());
     let options = format!(
         "run {} --hosts h1,h2 --system-option trace=on --bug ack-before-commit --faults none --rate 50 --time 10m --store {}",
-        definition(folder.path(), &["roles", "events"]),
+        definition(folder.path(), &["roles", "growth", "events"]),
         text(folder.path())
     );
     lab.whitewater(&Vec::from_iter(options.split(' ')))
