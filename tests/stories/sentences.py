@@ -407,7 +407,9 @@ def deposal(claim, node, term, when, leader, old, successor, new):
     require(all(term_of(note) != int(term) for note in wins), "the term had a leader")
 
 
-@sentence(r"([a-z -]+): after fault (\d+), the wait from (\S+) s took (?:more than )?(\d+) ms, and `(\w+)` allows (\d+)")
+@sentence(
+    r"([a-z -]+): after fault (\d+), the wait from (\S+) s took (?:more than )?(\d+) ms, and `(\w+)` allows (\d+)"
+)
 def long_wait(claim, what, fault, start, took, field, limit):
     require(claim.cited[0]["value"]["id"] == int(fault), "it cites another fault")
     require(claim.history.notes("timed")[-1]["value"]["limits"][field] == int(limit), "the limit is another")
