@@ -1,8 +1,10 @@
 // The tracks of what the nodes used: one for each measure, with a line for each node.
+/* global data, state, LEFT */
 
 // Red, green and yellow have their meanings, so further nodes repeat these with dashes.
 const LINE_COLOURS = ['ok', 'fail', 'info', 'text', 'axis'];
 
+// eslint-disable-next-line no-unused-vars -- plots.js calls it.
 function usageTracks() {
   const measures = data.usage?.measures ?? [];
   const names = [...new Set(measures.flatMap((it) => it.lines.map(([node]) => node)))];
