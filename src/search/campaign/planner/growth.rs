@@ -1,4 +1,4 @@
-//! The runs of the scenario `growth`, each of which has that scenario alone.
+//! Plans the runs of the scenario `growth`. Such a run plays no other scenario.
 
 use faults::scenario::Scenario;
 
