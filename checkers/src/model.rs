@@ -10,7 +10,7 @@ mod view;
 use std::fmt::Debug;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
 
-use histories::{Operation, Value};
+use histories::{Events, Operation, Value};
 
 pub use error::ModelError;
 pub use hints::{Marks, Monitored, Moves, Proposal, Touches};
@@ -141,6 +141,11 @@ pub trait Model: Send + Sync {
     /// Describes the state for a reader, e.g. `the value is 8`.
     fn describe_state(&self, state: &Self::State) -> String {
         format!("the state is {state:?}")
+    }
+
+    /// Describes a state in a history. A model whose states mention processes calls them by [`Events::client`].
+    fn describe_state_in(&self, state: &Self::State, _history: &Events) -> String {
+        self.describe_state(state)
     }
 
     /// Returns the size of a state in bytes, including its heap memory.

@@ -184,3 +184,30 @@ fn the_order_of_polysis_lines_is_no_real_time() {
     check(&one_session, "serializable").expect(0);
     check(&one_session, "strict-serializable").expect(1);
 }
+
+#[test]
+fn a_named_client_keeps_its_name_as_the_holder_of_a_lock_and_as_a_reader() {
+    let folder = store();
+    let named = |rows: &str| {
+        let rows = format!("client,op,value,call,return\n{rows}");
+        write(folder.path(), "named.csv", &rows)
+    };
+    let report = folder.path().join("report.html");
+    let lock = named("ann,acquire,,1,2\nbob,acquire,,3,4\n");
+    whitewater(&[
+        "check",
+        &lock,
+        "--model",
+        "mutex",
+        "--report",
+        text(&report),
+    ])
+    .expect(1);
+    let page = fs::read_to_string(report).unwrap();
+    assert!(page.contains("process ann holds the lock"));
+
+    let set = named("ann,add,1,1,2\nann,read,[1],3,4\nbob,read,[],5,6\n");
+    whitewater(&["check", &set, "--check", "eventual-set"])
+        .expect(1)
+        .says(&["the last read of process bob"]);
+}

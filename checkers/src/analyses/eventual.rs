@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use histories::Value;
+use histories::{Events, Value};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::descriptor::{Descriptor, Start};
@@ -18,7 +18,13 @@ use crate::results::{Check, Pattern};
 
 pub(super) static EVENTUAL_SET: Descriptor = Descriptor {
     name: "eventual-set",
-    check: |operations, context| check(&ops(operations), &Finals::of(operations, context)),
+    check: |operations, context| {
+        check(
+            &ops(operations),
+            &Finals::of(operations, context),
+            operations.events(),
+        )
+    },
     object: Object::Set,
     is_of_transactions: false,
     is_by_key: false,
@@ -45,11 +51,11 @@ const COUNTS: [&str; 9] = [
 ];
 
 /// Checks the final reads in a history of `add` (or `broadcast`) and `read`.
-fn check(ops: &[Op], finals: &Finals) -> Check {
+fn check(ops: &[Op], finals: &Finals, history: &Events) -> Check {
     let mut tally = Tally::of(&EVENTUAL_SET, &COUNTS);
     for (key, ops) in by_key(ops) {
         let set = Set::of(key, &ops, &mut tally);
-        set.judge_end(key, &ops, finals, &mut tally);
+        set.judge_end(key, &ops, finals, history, &mut tally);
     }
     tally.require("acknowledged", "no add was acknowledged");
     tally.finish_about("sets")
@@ -110,11 +116,18 @@ impl<'a> Set<'a> {
     }
 
     /// Checks that each node has a final read, and that it contains every known element.
-    fn judge_end(&self, key: &Value, ops: &[&Op], finals: &Finals, tally: &mut Tally) {
-        let mut last: BTreeMap<String, (&Op, FxHashSet<&Value>)> = BTreeMap::new();
+    fn judge_end(
+        &self,
+        key: &Value,
+        ops: &[&Op],
+        finals: &Finals,
+        history: &Events,
+        tally: &mut Tally,
+    ) {
+        let mut last: BTreeMap<Place<'_>, (&Op, FxHashSet<&Value>)> = BTreeMap::new();
         for &(read, elements) in &self.reads {
             if finals.contains(read, self.added_by) {
-                last.insert(place_of(read), (read, elements.iter().collect()));
+                last.insert(Place::of(read), (read, elements.iter().collect()));
             }
         }
         tally.add("last reads", last.len());
@@ -125,14 +138,16 @@ impl<'a> Set<'a> {
             // An add with an unknown outcome may have begun only after a final read.
             let (early, lacking): (Vec<_>, Vec<_>) = (last.iter())
                 .filter(|(_, (_, found))| !found.contains(element))
-                .map(|(place, (read, _))| (place.as_str(), *read))
+                .map(|(place, (read, _))| (place, *read))
                 .partition(|(_, read)| read.precedes(self.adds[element]));
             is_too_early |= !early.is_empty();
-            let (places, reads): (Vec<&str>, Vec<&Op>) = lacking.into_iter().unzip();
+            let (places, reads): (Vec<&Place<'_>>, Vec<&Op>) = lacking.into_iter().unzip();
             if !reads.is_empty() {
                 let is_lost = reads.len() == last.len();
-                let (kind, places) = (if is_lost { "lost" } else { "missing" }, places.join(", "));
+                let kind = if is_lost { "lost" } else { "missing" };
                 let text = || {
+                    let places =
+                        Vec::from_iter(places.iter().map(|it| it.name(history))).join(", ");
                     format!(
                         "element {element} was added or read by {witness}, but is missing from the last read of {places}"
                     )
@@ -146,7 +161,7 @@ impl<'a> Set<'a> {
         // A node without a final read may lack any element.
         let nodes = ops.iter().filter_map(|op| op.node.as_deref());
         let mut silent = Vec::from_iter(nodes.collect::<BTreeSet<&str>>());
-        silent.retain(|node| !last.contains_key(*node));
+        silent.retain(|node| !last.contains_key(&Place::Node(node)));
         if last.is_empty() {
             tally.unknown(finals.why_none());
         } else if !silent.is_empty() {
@@ -156,11 +171,25 @@ impl<'a> Set<'a> {
     }
 }
 
-/// Returns the node, or the process if the history does not name nodes.
-fn place_of(op: &Op) -> String {
-    match &op.node {
-        Some(node) => node.to_string(),
-        None => format!("process {}", op.process),
+/// Where a read was made: on its node, or else by its process.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Place<'a> {
+    Node(&'a str),
+    Process(u64),
+}
+
+impl<'a> Place<'a> {
+    fn of(op: &'a Op) -> Self {
+        op.node
+            .as_deref()
+            .map_or(Place::Process(op.process), Place::Node)
+    }
+
+    fn name(&self, history: &Events) -> String {
+        match self {
+            Place::Node(node) => (*node).to_owned(),
+            Place::Process(process) => format!("process {}", history.client(*process)),
+        }
     }
 }
 
@@ -305,6 +334,7 @@ mod tests {
             let check = check(
                 &operations(row),
                 &settled.map_or(Finals::AfterUpdates, Finals::Settled),
+                &Events::default(),
             );
             assert_eq!(check.verdict, verdict, "{row}: {check:?}");
             let reason = check.reason.clone().unwrap_or_default();
@@ -320,7 +350,11 @@ mod tests {
             ("; b 8-9 read 9 1", Verdict::Valid),
             ("; b 8-9 read 9", Verdict::Invalid),
         ] {
-            let check = check(&operations(&format!("{start}{end}")), &Finals::AfterUpdates);
+            let check = check(
+                &operations(&format!("{start}{end}")),
+                &Finals::AfterUpdates,
+                &Events::default(),
+            );
             assert_eq!(check.verdict, verdict, "{check:?}");
         }
     }

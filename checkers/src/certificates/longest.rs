@@ -103,7 +103,7 @@ pub fn longest_order(
         }
         steps.extend((place >= earlier).then(|| Placed {
             operation: recorded(source),
-            state: model.describe_state(&state),
+            state: model.describe_state_in(&state, operations.events()),
         }));
     }
     Some(LongestOrder {

@@ -36,7 +36,7 @@ impl<M: Model> Explainer<'_, '_, M> {
         };
         Some(format!(
             "{when} {}: no place for {}; no other order gets further",
-            model.describe_state(state),
+            model.describe_state_in(state, self.events),
             blocked.join(" nor ")
         ))
     }

@@ -9,7 +9,7 @@ use std::hash::{BuildHasher, Hash, Hasher};
 use std::ops::Deref;
 use std::sync::Arc;
 
-use histories::{Operation, Value};
+use histories::{Events, Operation, Value};
 use rustc_hash::FxBuildHasher;
 
 use crate::model::{
@@ -175,6 +175,9 @@ methods! {
     }
     fn describe_state(&self, state: &State) -> String {
         self.0.describe_state(state.typed())
+    }
+    fn describe_state_in(&self, state: &State, history: &Events) -> String {
+        self.0.describe_state_in(state.typed(), history)
     }
     fn state_bytes(&self, state: &State) -> usize {
         self.0.state_bytes(state.typed())

@@ -1,6 +1,6 @@
 //! A lock that gives each holder a token larger than all earlier ones.
 
-use histories::{Operation, Value};
+use histories::{Events, Operation, Value};
 
 use super::leased_lock::Lock;
 use super::owner::{self, Owner, Request};
@@ -213,7 +213,11 @@ impl Model for FencedLock {
     }
 
     fn describe_state(&self, state: &Fence) -> String {
-        let holder = owner::describe_holder(state.holder.as_ref());
+        self.describe_state_in(state, &Events::default())
+    }
+
+    fn describe_state_in(&self, state: &Fence, history: &Events) -> String {
+        let holder = owner::describe_holder(state.holder.as_ref(), history);
         match (state.last, state.at_least) {
             (None, _) => holder,
             (Some(i64::MIN), true) => format!("{holder}, the last token is not known"),

@@ -2,7 +2,7 @@
 //!
 //! An expiry is no operation. A step takes it only if it is illegal otherwise, which loses no order.
 
-use histories::{Operation, Operations, Value};
+use histories::{Events, Operation, Operations, Value};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::leases::{Hold, LATEST_NS, Leases, Lifetime, TTL, returns_ns};
@@ -263,7 +263,11 @@ impl<M: Lock> Model for Leased<M> {
     }
 
     fn describe_state(&self, state: &Self::State) -> String {
-        let lock = self.lock.describe_state(&state.lock);
+        self.describe_state_in(state, &Events::default())
+    }
+
+    fn describe_state_in(&self, state: &Self::State, history: &Events) -> String {
+        let lock = self.lock.describe_state_in(&state.lock, history);
         match M::holder(&state.lock) {
             Some(_) => format!("{lock}, and its lease is {}", state.hold.describe()),
             None => lock,

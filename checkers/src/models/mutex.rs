@@ -1,6 +1,6 @@
 //! A lock for one holder at a time.
 
-use histories::{Operation, Value};
+use histories::{Events, Operation, Value};
 
 use super::InitialError;
 use super::leased_lock::Lock;
@@ -154,7 +154,11 @@ impl Model for Mutex {
     }
 
     fn describe_state(&self, state: &Option<Owner>) -> String {
-        owner::describe_holder(state.as_ref())
+        self.describe_state_in(state, &Events::default())
+    }
+
+    fn describe_state_in(&self, state: &Option<Owner>, history: &Events) -> String {
+        owner::describe_holder(state.as_ref(), history)
     }
 }
 

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::fmt;
 
-use histories::{Operation, Value};
+use histories::{Events, Operation, Value};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::leases::TTL;
@@ -82,9 +82,12 @@ pub(super) fn describe(what: &str, owner: &Owner) -> String {
 }
 
 /// Describes the state of a lock.
-pub(super) fn describe_holder(holder: Option<&Owner>) -> String {
+pub(super) fn describe_holder(holder: Option<&Owner>, history: &Events) -> String {
     match holder {
         None => "the lock is free".to_owned(),
+        Some(Owner::Process(process)) => {
+            format!("process {} holds the lock", history.client(*process))
+        }
         Some(owner) => format!("{owner} holds the lock"),
     }
 }

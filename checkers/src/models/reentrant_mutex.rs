@@ -1,6 +1,6 @@
 //! A lock that its holder may take again.
 
-use histories::{Operation, Value};
+use histories::{Events, Operation, Value};
 use rustc_hash::FxHashSet;
 
 use super::InitialError;
@@ -155,7 +155,11 @@ impl Model for ReentrantMutex {
     }
 
     fn describe_state(&self, state: &Option<Hold>) -> String {
-        let holder = owner::describe_holder(state.as_ref().map(|hold| &hold.owner));
+        self.describe_state_in(state, &Events::default())
+    }
+
+    fn describe_state_in(&self, state: &Option<Hold>, history: &Events) -> String {
+        let holder = owner::describe_holder(state.as_ref().map(|hold| &hold.owner), history);
         match state {
             Some(Hold { depth, .. }) if *depth > 1 => format!("{holder}, taken {depth} times"),
             _ => holder,
