@@ -4,6 +4,8 @@ use basics::{Error, Result};
 
 use std::time::Duration;
 
+pub(crate) const NS_PER_MS: u64 = 1_000_000;
+
 /// Whole milliseconds.
 pub(crate) fn ms(duration: Duration) -> u64 {
     u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)

@@ -16,6 +16,7 @@ use super::spans::is;
 use crate::notes::Note;
 use crate::notes::roles::Roles;
 use crate::notes::usage::{Series, Usage};
+use crate::units::NS_PER_MS;
 use trend::Trend;
 
 /// In less time, a system's warm-up looks like growth.
@@ -189,7 +190,6 @@ fn least_rise(measure: &str, trend: &Trend, nodes: i64) -> i64 {
 impl Counts {
     /// Ends with the last fault. The run may go on for a while, without elections or reconnections.
     fn of(usage: &Usage, history: &History) -> Self {
-        const NS_PER_MS: u64 = 1_000_000;
         let faults = history.faults();
         let end_ns = faults.iter().filter_map(|it| Some(it.heal?.time_ns)).max();
         let is_early = |time_ms: &u64| end_ns.is_none_or(|it| *time_ms <= it / NS_PER_MS);

@@ -13,9 +13,8 @@ use super::checks::raft::Rulings;
 use super::checks::{assertions, node_exits};
 use super::diagnosis::Scene;
 use crate::symptom::SymptomKind;
-use crate::units::time_ms;
+use crate::units::{NS_PER_MS, time_ms};
 
-const NS_PER_MS: u64 = 1_000_000;
 /// So many operations on each side of one tell its client from others that keep in step with it.
 const NEIGHBOURS: usize = 8;
 

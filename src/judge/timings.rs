@@ -19,11 +19,11 @@ use super::spans::begin_ns;
 use crate::notes::Note;
 use crate::notes::ending::Recovery;
 use crate::notes::timings::{CatchUp, Timed};
+use crate::units::NS_PER_MS;
 use causes::Cause;
 use noise::Noise;
 pub(super) use updates::Update;
 
-pub(crate) const NS_PER_MS: u64 = 1_000_000;
 /// A wait is left out if the machine was stalled for one part in so many.
 const STALLED_PART: u64 = 5;
 /// After a fault, the clients have operations to make up for. Latencies count again after so many

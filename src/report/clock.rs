@@ -2,7 +2,7 @@
 
 use histories::{History, Process};
 
-const NS_PER_MS: u64 = 1_000_000;
+use crate::units::NS_PER_MS;
 
 /// The precision of a history's times.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize)]

@@ -6,8 +6,8 @@ use checkers::Latency;
 use serde::Serialize;
 
 use super::measured::Measured;
-use crate::judge::timings::{FaultWait, LeftOut, NS_PER_MS, Timings, WaitFor};
-use crate::units::amount;
+use crate::judge::timings::{FaultWait, LeftOut, Timings, WaitFor};
+use crate::units::{NS_PER_MS, amount};
 
 /// With fewer samples, the 95th percentile is the longest.
 const TAIL_SAMPLES_MIN: u64 = 20;

@@ -22,7 +22,7 @@ use crate::notes::roles::Roles;
 use crate::notes::stall::Stall;
 use crate::notes::watch::{Checkpoint, Liveness, Outage};
 use crate::plan::limits::Basis;
-use crate::units::{amount, seconds, span};
+use crate::units::{NS_PER_MS, amount, seconds, span};
 use windows::{Others, Window};
 
 pub(crate) const NAME: &str = "liveness";
@@ -35,7 +35,6 @@ pub(super) const CHECK: Checker = Checker {
     method: Method::Read(liveness),
 };
 
-const NS_PER_MS: u64 = 1_000_000;
 /// Each node of the majority must have been asked this often. Perhaps only one could have served.
 const ASKED_MIN: u64 = 3;
 /// An outage whose last step is this near to the end of its window was not ended by the cluster.

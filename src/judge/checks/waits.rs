@@ -8,11 +8,11 @@ use super::{Checker, Method, liveness};
 use crate::judge::obligations::waived;
 use crate::judge::record::Record;
 use crate::judge::rules::Missed;
-use crate::judge::timings::{FaultWait, NS_PER_MS, Timings, WaitFor, fault_begin_ns};
+use crate::judge::timings::{FaultWait, Timings, WaitFor, fault_begin_ns};
 use crate::notes::stall::Stall;
 use crate::notes::timings::Timed;
 use crate::plan::limits::Basis;
-use crate::units::{amount, seconds};
+use crate::units::{NS_PER_MS, amount, seconds};
 
 pub(crate) const NAME: &str = "waits";
 

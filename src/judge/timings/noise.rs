@@ -4,13 +4,14 @@ use std::ops::Range;
 
 use histories::FaultSpan;
 
-use super::{LeftOut, NS_PER_MS};
+use super::LeftOut;
 use crate::judge::record::Record;
 use crate::judge::roles::stopped_by;
 use crate::judge::spans::begin_ns;
 use crate::notes::incidents::NodeExit;
 use crate::notes::roles::Roles;
 use crate::notes::timings::Interruption;
+use crate::units::NS_PER_MS;
 
 #[derive(Default)]
 pub(super) struct Noise {

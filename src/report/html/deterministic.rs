@@ -14,9 +14,8 @@ use super::scale::{Px, TimeAxis};
 use crate::report::clock::in_ms;
 use crate::store::Stack;
 use crate::store::rewind::Rewind;
-use crate::units::amount;
+use crate::units::{NS_PER_MS, amount};
 
-const NS_PER_MS: u64 = 1_000_000;
 /// The width of the names on the left.
 const NAMES: f64 = 130.0;
 const CURVE_HEIGHT: f64 = 130.0;

@@ -7,12 +7,13 @@ use faults::target::{CLIENTS, Name};
 use histories::{FaultSpan, Point, from_value};
 use serde::Deserialize;
 
+use super::in_ms;
 use super::windows::{Effect, Link, Trouble, Window, all_links, windows};
-use super::{NS_PER_MS, in_ms};
 use crate::judge::record::Record;
 use crate::notes::incidents::NodeExit;
 use crate::notes::roles::{Role, Roles};
 use crate::notes::watch::{Checkpoint, Liveness, Outage};
+use crate::units::NS_PER_MS;
 
 /// Roles are polled, so a node that is gone may seem to answer for this long.
 const ROLE_LAG_MS: u64 = 1_000;

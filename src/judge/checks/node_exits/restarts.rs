@@ -8,9 +8,8 @@ use histories::FaultSpan;
 use super::NAME;
 use crate::judge::crashes::{Incident, Standing};
 use crate::judge::spans::overlaps;
-use crate::units::{amount, span};
+use crate::units::{NS_PER_MS, amount, span};
 
-const NS_PER_MS: u64 = 1_000_000;
 /// How many different exits of a node are quoted.
 const QUOTED_MAX: usize = 3;
 
