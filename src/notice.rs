@@ -151,7 +151,7 @@ impl From<basics::Error> for Failure {
 pub(crate) const ESSENTIAL_KINDS: [Kind; 2] = [Kind::Partition, Kind::PowerLoss];
 
 /// A fault kind that cannot be injected on this machine.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct UnavailableFault {
     /// The kind.
     pub kind: String,

@@ -49,7 +49,7 @@ use crate::plan::{criteria, relocate};
 use crate::report;
 use crate::report::progress::{Outline, describe};
 use crate::store::boot::Boot;
-use crate::store::{RunFolder, StoreError, catalog};
+use crate::store::{RunFolder, SURVEY, StoreError, catalog};
 
 /// Why no cluster starts on other systems.
 pub(crate) const NEEDS_LINUX: &str = "clusters need Linux (hint: use a Linux machine, a virtual machine or WSL 2; \
@@ -72,16 +72,30 @@ pub(crate) fn run(
     interrupt: &Interrupt,
     watch: &mut dyn FnMut(&Notice),
 ) -> Result<Outcome, StoreError> {
-    let mut plan = plan.clone();
-    // The controller reports a secret that is missing.
-    let _ = plan.system.find_secrets(&|_| None);
-    plan.hide_credentials();
+    let plan = with_secrets(plan);
     let folder = RunFolder::for_plan(store, &plan)?;
     let _claim = catalog::claim(folder.path());
     let _trace = cluster::trace::into_file(&folder.path().join(TRACE_FILE));
     let mut outcome = execute_and_judge(&plan, folder, interrupt, watch);
     publish(&mut outcome);
     Ok(outcome)
+}
+
+fn with_secrets(plan: &Plan) -> Plan {
+    let mut plan = plan.clone();
+    // The controller reports a secret that is missing.
+    let _ = plan.system.find_secrets(&|_| None);
+    plan.hide_credentials();
+    plan
+}
+
+/// Returns the plan's kinds of faults that this machine refuses. It builds the cluster, and starts no node.
+/// Whatever keeps it from that is left for a run to report.
+pub(crate) fn survey(plan: &Plan, interrupt: &Interrupt) -> Option<Vec<UnavailableFault>> {
+    let (plan, store) = (with_secrets(plan), tempfile::tempdir().ok()?);
+    let folder = RunFolder::for_plan(store.path(), &plan).ok()?;
+    folder.write(SURVEY, b"").ok()?;
+    Some(controller::execute(&plan, &folder, interrupt, &mut |_| {}).unavailable)
 }
 
 /// Like [`run`], from crash images on. Most such runs are thrown away, so the caller must [`publish`] one

@@ -59,6 +59,8 @@ pub(crate) const PROGRAMS: &str = "programs.json";
 pub(crate) const MISTAKE: &str = "mistake.txt";
 /// The file that says how traffic has passed the relay of plain mode by.
 pub(crate) const LEAK: &str = "leak.txt";
+/// Tells the controller to start no node, and only to say which faults are unavailable.
+pub(crate) const SURVEY: &str = "survey";
 
 const DRAFT_SUFFIX: &str = ".new";
 

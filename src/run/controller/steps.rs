@@ -35,7 +35,7 @@ use crate::notes::incidents::Disturbance;
 use crate::notes::setup::Unavailable;
 use crate::notice::{Failure, Notice, Notifier};
 use crate::plan::format::Plan;
-use crate::run::backends::{self, Setup, Started};
+use crate::run::backends::{self, Backend, Setup, Started};
 use crate::run::clients::{Clients, Milestones};
 use crate::run::clock::Clock;
 use crate::run::drivers::Quiet;
@@ -48,7 +48,7 @@ use crate::run::phase::{Phase, Signal};
 use crate::run::stacks;
 use crate::run::system::System;
 use crate::store::boot::Boot;
-use crate::store::{RunFolder, TESTS, examination};
+use crate::store::{RunFolder, SURVEY, TESTS, examination};
 use crate::units::ms;
 use beginning::Beginning;
 use ending::Ending;
@@ -107,7 +107,8 @@ fn start_run_and_stop(
     let (begun, boot) = (Instant::now(), Boot::take(folder)?);
     let rest = boot.as_ref().map(|boot| boot.rest_of(plan.clone()));
     let plan = rest.as_ref().unwrap_or(plan);
-    let only_prepares = boot.is_some() || plan.schedule.disturbs_first_start();
+    let is_survey = folder.path().join(SURVEY).exists();
+    let only_prepares = is_survey || boot.is_some() || plan.schedule.disturbs_first_start();
     let (starter, exits) = (backends::of(plan), &Exits::default());
     let logs = LogWatcher::start(plan, folder, starter.has_definition, exits.excuses.clone())?;
     tracing::info!(backend = starter.name, ?mode, "starting the nodes");
@@ -127,6 +128,25 @@ fn start_run_and_stop(
     let served = groups.iter().find(|it| it.definition.has_clients());
     let nodes = served.map(System::client_nodes).unwrap_or_default();
     let groups: Vec<Group<'_>> = groups.iter().map(Group::new).collect::<Result<_>>()?;
+    let announce = |unavailable| {
+        notifier.send(Notice::Sandbox {
+            namespaces: mode == Mode::Sandbox,
+            hosts: plan.system.hosts.len() as u64,
+            image: plan.system.docker.clone(),
+            unavailable,
+        });
+    };
+    let end_early = |backend: Box<dyn Backend>| {
+        backend.stop()?;
+        Ok(Notice::Finished {
+            stopped: false,
+            events: 0,
+        })
+    };
+    if is_survey {
+        announce(setup::refused(plan, backend.target()));
+        return end_early(backend);
+    }
     relaying::require_no_leak(plan, folder, &*backend)?;
     relaying::require_confined(plan, mode, relaying, &*backend)?;
     let (available, unavailable) = setup::split_by_availability(plan, backend.target())?;
@@ -139,25 +159,13 @@ fn start_run_and_stop(
         logs.share_roles(system);
         notifier.phase(system.describe());
     }
-    let announce = |unavailable| {
-        notifier.send(Notice::Sandbox {
-            namespaces: mode == Mode::Sandbox,
-            hosts: plan.system.hosts.len() as u64,
-            image: plan.system.docker.clone(),
-            unavailable,
-        });
-    };
     if !groups.is_empty() {
         announce(unavailable.clone());
     }
     if examination::is_asked_for(folder) {
         let findings = doctor::examine(plan, folder, &*backend, &groups, &load, &logs)?;
         examination::write(folder, &findings)?;
-        backend.stop()?;
-        return Ok(Notice::Finished {
-            stopped: false,
-            events: 0,
-        });
+        return end_early(backend);
     }
     if !only_prepares {
         setup::find_leaders(plan, &groups, &*backend)?;

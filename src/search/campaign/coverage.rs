@@ -137,6 +137,7 @@ impl Coverage {
                 .map(String::as_str),
         );
         let unavailable = runs.iter().flat_map(|run| &run.unavailable);
+        let unavailable = scope.unavailable.iter().chain(unavailable);
         let mut refused = BTreeMap::from_iter(unavailable.map(|fault| (&*fault.kind, fault)));
         refused.retain(|kind, _| !matches!(faults.0.get(*kind), Some(Tested::Times(_))));
         for fault in refused.values() {

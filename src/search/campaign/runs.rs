@@ -179,6 +179,12 @@ impl Campaign {
         on_progress: &mut dyn FnMut(Progress<'_>),
     ) -> (Summary, Option<CampaignError>) {
         on_progress(Progress::Changed(&self.summary));
+        for cell in &mut self.cells {
+            cell.scope.survey(&cell.plan, interrupt);
+            cell.describe(&mut self.summary);
+        }
+        self.summary.conclude();
+        on_progress(Progress::Changed(&self.summary));
         let mut runner = match self.rules.is_paced {
             true => Runner::paced(folder, interrupt),
             false => Runner::new(folder, self.summary.jobs, interrupt),

@@ -9,6 +9,8 @@ use serde::{Deserialize, Serialize};
 use super::Planner;
 use super::options::CampaignArgs;
 use super::timings::{Offered, offered};
+use crate::interrupt::Interrupt;
+use crate::notice::UnavailableFault;
 use crate::plan::format::Plan;
 
 /// Takes an option away, and returns whether it was given.
@@ -40,7 +42,7 @@ const LIMITS: [(&str, Lift); 12] = [
     }),
 ];
 
-/// The faults and scenarios of a cell. Those that the machine refuses are in each run's `unavailable`.
+/// The faults and scenarios of a cell.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Scope {
@@ -48,6 +50,9 @@ pub(crate) struct Scope {
     pub faults: BTreeMap<String, Prospect>,
     /// The same for each scenario.
     pub scenarios: BTreeMap<String, Prospect>,
+    /// The faults that the machine has refused before the first run. Each run has what it found out besides.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub unavailable: Vec<UnavailableFault>,
     /// The options without which none would be `left-out`.
     pub options: BTreeSet<String>,
     /// The values that its runs can give each option of the system.
@@ -76,9 +81,9 @@ impl Scope {
         scope.join(Scope {
             faults: all(Kind::ALL, Prospect::Unsupported),
             scenarios: all(usual, Prospect::Unsupported),
-            options: BTreeSet::new(),
             system_options: offered(plan, planner.is_some()),
             is_built_in: plan.system.here.is_none(),
+            ..Scope::default()
         });
         scope
     }
@@ -126,6 +131,19 @@ impl Scope {
         self.join(free);
     }
 
+    /// Asks the machine for every fault that runs can draw. Hosts, containers and Maelstrom's nodes cannot be
+    /// asked without a start.
+    pub(super) fn survey(&mut self, plan: &Plan, interrupt: &Interrupt) {
+        let faults = self.faults.iter().filter(|it| *it.1 < Prospect::LeftOut);
+        let kinds = faults.filter_map(|(name, _)| Some((name.parse::<Kind>().ok()?, 1)));
+        let mut plan = plan.clone();
+        plan.faults.kinds = kinds.collect();
+        plan.disk_faults |= plan.faults.kinds.keys().any(|kind| kind.needs_disk());
+        if plan.system.is_here() && plan.maelstrom.is_none() && !plan.faults.kinds.is_empty() {
+            self.unavailable = crate::run::survey(&plan, interrupt).unwrap_or_default();
+        }
+    }
+
     /// Returns the names of what runs can draw, each with whether it is a fault.
     fn drawn(&self) -> BTreeSet<(bool, &String)> {
         let faults = self.faults.iter().map(|it| (true, it));
@@ -147,6 +165,9 @@ impl Scope {
                 *best = prospect.min(*best);
             }
         }
+        self.unavailable.extend(other.unavailable);
+        self.unavailable.sort();
+        self.unavailable.dedup_by(|a, b| a.kind == b.kind);
         self.options.extend(other.options);
         for (name, values) in other.system_options {
             self.system_options.entry(name).or_default().extend(values);

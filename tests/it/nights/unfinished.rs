@@ -90,3 +90,30 @@ fn a_campaign_of_another_program_resumes_only_on_request_and_counts_its_killed_r
         .says(&["starting anew", "--resume"]);
     (sh(here, &format!("{line} --resume")).expect(1)).says(&["resuming", "1 valid", "1 invalid"]);
 }
+
+#[test]
+fn a_campaign_knows_what_the_machine_refuses_before_any_run_has_ended() {
+    let (_lock, store) = (cluster_lock(), store());
+    let here = store.path();
+    // Its node never gets ready, so no run ends.
+    let line = r#"printf '#!/bin/sh\n[ "$1" = --version ] || exec sleep 600\n' > node; chmod +x node
+        exec whitewater campaign --binary ./node --plain --seed 1 --jobs 1"#;
+    let (running, file) = (
+        start(here, line),
+        here.join("runs/campaign-1/campaign.json"),
+    );
+    let refuses = |kind: &str| {
+        let summary = read_json(&file);
+        let mut refused = summary["scope"].as_object().unwrap().values();
+        let refused = refused.next().unwrap()["unavailable"].as_array();
+        refused.is_some_and(|all| all.iter().any(|it| it["kind"] == kind))
+    };
+    eventually("the refusals", || file.exists() && refuses("power-loss"));
+    running.signal(Signal::SIGKILL);
+    running.finish();
+    assert!(!refuses("kill"));
+    assert_eq!(read_json(&file)["runs"], serde_json::json!([]));
+    sh(here, "whitewater merge runs/campaign-1 --out all")
+        .says(&["this machine does not allow it: crash-point"]);
+    eventually("the end of the run", || processes_with(here).is_empty());
+}

@@ -3,8 +3,8 @@
 use std::fs::File;
 
 use basics::{Context, Error, Result};
-use faults::Target;
 use faults::kinds::Kind;
+use faults::{Target, Unavailable};
 use histories::{Header, Recorder, RunInfo};
 
 use super::Group;
@@ -54,6 +54,20 @@ fn find_leader(
     Ok(())
 }
 
+/// Returns the plan's fault kinds that are unavailable.
+pub(super) fn refused(plan: &Plan, target: &dyn Target) -> Vec<UnavailableFault> {
+    let refusal = |kind: &Kind| Some(unavailable(*kind, kind.available(target).err()?));
+    plan.faults.kinds.keys().filter_map(refusal).collect()
+}
+
+fn unavailable(kind: Kind, Unavailable { cause, remedy }: Unavailable) -> UnavailableFault {
+    UnavailableFault {
+        kind: kind.to_string(),
+        cause,
+        remedy,
+    }
+}
+
 /// Splits the plan's fault kinds into available and unavailable ones.
 ///
 /// # Errors
@@ -64,7 +78,7 @@ pub(super) fn split_by_availability(
     target: &dyn Target,
 ) -> Result<(Vec<Kind>, Vec<UnavailableFault>), Failure> {
     let faults = &plan.faults;
-    let (mut unavailable, mut missed) = (Vec::new(), None);
+    let (mut refused, mut missed) = (Vec::new(), None);
     let trials = Vec::from_iter(
         faults
             .kinds
@@ -89,11 +103,7 @@ pub(super) fn split_by_availability(
         if is_asked_for || needs_disks && kind.needs_disk() {
             missed.get_or_insert_with(|| format!("the fault {kind} is unavailable: {why}"));
         }
-        unavailable.push(UnavailableFault {
-            kind: kind.to_string(),
-            cause: why.cause,
-            remedy: why.remedy,
-        });
+        refused.push(unavailable(*kind, why));
     }
     if let (true, Err(why)) = (needs_disks, target.disks()) {
         missed.get_or_insert_with(|| {
@@ -101,7 +111,7 @@ pub(super) fn split_by_availability(
         });
     }
     match missed {
-        None => Ok((available, unavailable)),
+        None => Ok((available, refused)),
         Some(missed) if available.is_empty() => Err(Failure::unavailable(missed)),
         Some(missed) => {
             let others: Vec<String> = available.iter().map(Kind::to_string).collect();
