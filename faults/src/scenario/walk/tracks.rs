@@ -14,7 +14,9 @@ use crate::scenario::script::{Begun, Script};
 use crate::schedule::{Condition, groups};
 use crate::target::{Name, Purpose};
 
-/// A program may take this long to start on a busy machine, and healing cuts its command short.
+/// Healing cuts a command short. It gets so many election timeouts, since it may have to wait for a leader,
+/// and at least the time in which a program starts on a busy machine.
+const COMMAND_TIMEOUTS: f64 = 2.0;
 const COMMAND_MS_MIN: u64 = 1_000;
 
 /// By about so many election timeouts, the other tracks delay a step that needs a leader. Tracks should end together.
@@ -335,7 +337,8 @@ fn send(walk: &mut Walk, script: &mut Script<'_>, offer: &Offer, node: &Name) {
 }
 
 fn leave_running(walk: &mut Walk, script: &mut Script<'_>, command: Begun) {
-    script.end_beside(command, (2 * walk.work_ms).max(COMMAND_MS_MIN), Vec::new());
+    let time_ms = script.ms(COMMAND_TIMEOUTS).max(COMMAND_MS_MIN);
+    script.end_beside(command, time_ms, Vec::new());
     walk.loose.push(command);
 }
 
