@@ -392,7 +392,10 @@ fn conclude(problem: &mut Problem, summary: &Summary, census: &Census<'_>) {
                 .runs
                 .iter()
                 .filter(|run| run.system == problem.system);
-            let mut unavailable = runs.flat_map(|run| &run.unavailable);
+            let cells = (summary.cells.iter()).filter(|cell| cell.system == problem.system);
+            let scopes = cells.filter_map(|cell| summary.scope.get(&cell.name));
+            let mut unavailable = (runs.flat_map(|run| &run.unavailable))
+                .chain(scopes.flat_map(|scope| &scope.unavailable));
             problem.is_undecided = unavailable.any(|fault| untried.contains(&fault.kind));
         }
         // No later run can say whether the system must survive such disks.

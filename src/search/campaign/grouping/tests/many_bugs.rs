@@ -146,7 +146,10 @@ fn a_problem_whose_faults_the_machine_refuses_is_undecided() {
     let earlier = campaign(1, None, vec![failed]);
     let refused = serde_json::json!([{"kind": "loss", "cause": "", "remedy": ""}]);
     for (unavailable, expected) in [
-        (serde_json::from_value(refused).unwrap(), Verdict::Unknown),
+        (
+            serde_json::from_value(refused.clone()).unwrap(),
+            Verdict::Unknown,
+        ),
         (Vec::new(), Verdict::Valid),
     ] {
         let run = RunSummary {
@@ -159,6 +162,12 @@ fn a_problem_whose_faults_the_machine_refuses_is_undecided() {
             (Status::NotRun, expected)
         );
     }
+    // Only the survey before the first run may have asked for them.
+    let mut later = campaign(1, Some(&earlier), vec![valid_run()]);
+    let scope = later.scope.entry(later.cells[0].name.clone()).or_default();
+    scope.unavailable = serde_json::from_value(refused).unwrap();
+    later.conclude();
+    assert!(later.groups[0].is_undecided);
 }
 
 #[test]
