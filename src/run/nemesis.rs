@@ -1,17 +1,18 @@
 //! The nemesis injects and heals the schedule's faults when they are due.
 
+mod loops;
 mod pacing;
 mod service;
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use faults::Target;
 use faults::evidence::Parameters;
 use faults::injector::Injector;
 use faults::kinds::Kind;
 use faults::scenario::{Scenario, Scene};
 use faults::schedule::{Agenda, Condition, Next, Observed, Planned, Schedule, Sightings, Sign};
+use faults::{Name, Target};
 use histories::{Fault, FaultPhase, Value};
 
 use super::drivers::Quiet;
@@ -69,6 +70,10 @@ pub(crate) struct Nemesis<'a> {
     pub logs: &'a LogWatcher,
     /// Examines the cluster between two scenarios. It is told whether all faults are healed.
     pub checkpoint: &'a dyn Fn(bool, &mut Injector),
+    /// Is told of a node that keeps installing one snapshot. Returns whether it has held the clients for that.
+    pub suspect_loop: &'a dyn Fn(&Name) -> bool,
+    /// Lets the followers catch up after the faults up to this ID, and then lets the clients go on.
+    pub examine_idle: &'a dyn Fn(u64, &Injector),
     /// Starts the nodes, if the schedule is that of their first start.
     pub launch: Option<&'a dyn Fn()>,
     /// Gives the clients back that the fault with this ID has rationed.
@@ -121,6 +126,8 @@ pub(crate) fn follow(
         unfinished: Vec::new(),
         last_long: None,
         last_begun: None,
+        highest_begun: 0,
+        is_examining: false,
         healed_at_writes: None,
         ended_by: None,
         operations_seen: 0,
@@ -129,6 +136,9 @@ pub(crate) fn follow(
         service: nemesis.service,
     };
     while passage.advance(injector) {}
+    if passage.is_examining {
+        (nemesis.examine_idle)(passage.highest_begun, injector);
+    }
     nemesis.logs.set_urgent(false);
     let never = passage.agenda.never_begun();
     let never = never.map(|(at, met)| {
@@ -163,6 +173,10 @@ struct Passage<'a> {
     last_long: Option<(Cited, u64)>,
     /// The ID of the latest fault, and when it began.
     last_begun: Option<(u64, u64)>,
+    /// The highest ID so far. The tracks of a walk do not begin their faults in order.
+    highest_begun: u64,
+    /// Whether the clients are held, and the faults end, because of a loop of snapshots.
+    is_examining: bool,
     /// The count of writes at the latest healing, until members that failed to return were asked again.
     healed_at_writes: Option<u64>,
     /// The ID of the fault that has ended the run.
@@ -205,7 +219,7 @@ impl Passage<'_> {
         let is_held = nemesis.holds_faults.map(|holds| holds());
         self.pace_scenes(is_held == Some(true) && !nemesis.scenes.is_empty());
         let is_timed_held = is_held.filter(|_| nemesis.scenes.is_empty());
-        if !self.examine_stall(injector) {
+        if !self.examine_snapshot_loop(injector) || !self.examine_stall(injector) {
             return false;
         }
         self.bring_back_members(injector);
@@ -308,9 +322,14 @@ impl Passage<'_> {
         let has_expired = |(condition, end_ms): (&Condition, Option<u64>)| {
             *condition == Condition::Progress && end_ms.is_some_and(|end_ms| end_ms <= now_ms)
         };
-        let scene = (self.nemesis.scenes.iter()).rfind(|scene| scene.first_fault <= id)?;
-        let is_stuck = scene.scenario == Scenario::Rounds && self.agenda.awaited().any(has_expired);
+        let is_stuck =
+            self.scenario_of(id)? == Scenario::Rounds && self.agenda.awaited().any(has_expired);
         is_stuck.then(|| now_ms.saturating_sub(begun_ms))
+    }
+
+    fn scenario_of(&self, fault: u64) -> Option<Scenario> {
+        let mut scenes = self.nemesis.scenes.iter();
+        Some(scenes.rfind(|scene| scene.first_fault <= fault)?.scenario)
     }
 
     /// Has what the faults wait for announced at once. Returns how soon to look for the rest, and at most
@@ -442,6 +461,7 @@ impl Passage<'_> {
         }
         self.pacing.note_beginning();
         self.last_begun = Some((planned.id, self.now_ms()));
+        self.highest_begun = self.highest_begun.max(planned.id);
         let is_refused = begun.phase == FaultPhase::Error;
         (nemesis.record)(begun);
         !is_refused

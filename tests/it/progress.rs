@@ -82,6 +82,31 @@ fn a_follower_must_catch_up_before_the_next_write() {
         .says(&["stays behind in an idle cluster", "still at 0"]);
 }
 
+#[test]
+#[ignore = "slow, in CI"]
+fn a_walk_does_not_let_later_writes_end_a_loop_of_snapshots() {
+    if !has_namespaces() || !there_is("python3", "--version") {
+        return;
+    }
+    let definition = without(&["replicas"])
+        .replace("term_is_kept", "commit.pointer = '/commit', term_is_kept")
+        + "\ntiming = { election_ms = 200, start_ms = 200 }";
+    let run = |events: &str, flaw: &str| {
+        FlawedStore::new(&format!("{definition}\n{events}"), KILL).whitewater(&format!(
+            "run --system ./flawed.toml --system-option flaw={flaw} --scenarios walk --faults delay \
+             --rate 30 --time 10s --recovery-limit 5s --seed 1"
+        ))
+    };
+    let events = "events.snapshot_installed = 'installed a snapshot'";
+    let suspicion = "n2 installs one snapshot again and again";
+    run(events, "repeats-a-snapshot-harmlessly")
+        .expect(0)
+        .says(&[suspicion, "followers caught up"]);
+    let blamed = run(events, "repeats-a-snapshot").says(&[suspicion, "n2 stays behind"]);
+    // On a stalled machine, the verdict is unknown.
+    assert!(matches!(blamed.status.code(), Some(1 | 3)), "{blamed}");
+}
+
 /// In real time, a stall of the machine would leave a gap in the updates, which excuses the election.
 #[test]
 #[cfg(target_arch = "x86_64")]

@@ -16,6 +16,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 KEYS_MAX = 20
+# The counts of writes during which n2 installs one snapshot again and again.
+LOOP = range(40, 100)
 
 flaw, name, address, shared = sys.argv[1:]
 with open("starts", "a") as starts:
@@ -66,6 +68,9 @@ def has_identity():
 def commit():
     """Counts the writes. A flawed follower hears of them only with the next one."""
     count = (data / "writes").stat().st_size
+    if flaw.startswith("repeats-a-snapshot") and name == "n2" and count in LOOP:
+        complain("installed a snapshot")
+        return count if flaw.endswith("-harmlessly") else LOOP.start - 1
     return 0 if flaw == "waits-for-a-write" and name != "n1" and count == writes_at_start else count
 
 

@@ -74,7 +74,8 @@ impl Passage<'_> {
         };
         // A long step may have kept the agenda from seeing a write.
         let has_served = || (nemesis.observed)().ok_writes != self.service.ok_writes;
-        if nemesis.scenes.is_empty() || !self.agenda.awaited().any(has_expired) || has_served() {
+        let has_waited = !self.is_examining && self.agenda.awaited().any(has_expired);
+        if nemesis.scenes.is_empty() || !has_waited || has_served() {
             return true;
         }
         if !self.await_service(now_ms) {

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
+use faults::Name;
 use faults::injector::Injector;
 use faults::kinds::Kind;
 use faults::liveness::{self};
@@ -143,6 +144,8 @@ impl Injection<'_> {
             checkpoint: &|is_healed, injector| {
                 self.health.pass_checkpoint(is_healed, injector, probes)
             },
+            suspect_loop: &|node| self.suspect_loop(node, probes),
+            examine_idle: &|fault, injector| self.examine_idle(fault, injector, probes),
             launch: is_first_start.then_some(&launch),
             end_ration: &|fault, injector| self.end_ration(fault, injector, probes),
             service: (self.service_wait().filter(|_| !is_first_start)).unwrap_or_default(),
@@ -194,6 +197,30 @@ impl Injection<'_> {
         self.run
             .signal
             .set_idle(self.run.clients.rations.are_in_force());
+    }
+
+    /// Holds the clients because this node keeps installing one snapshot, if the check `idle` can judge that.
+    fn suspect_loop(&self, node: &Name, probes: &[&Probes<'_>]) -> bool {
+        let can_judge = probes.iter().any(|probes| probes.has_positions())
+            && self.run.plan.has_independent_operations()
+            // Tests cannot be held.
+            && self.run.plan.tests.is_none();
+        if can_judge {
+            self.run.clients.hold(true);
+            self.run.notifier.phase(format!(
+                "{node} installs one snapshot again and again: it must now catch up without faults and operations"
+            ));
+        }
+        can_judge
+    }
+
+    /// Follows the replicas while the clients are held, and then lets these go on.
+    fn examine_idle(&self, fault: u64, injector: &Injector, probes: &[&Probes<'_>]) {
+        // A node that is no member, or awaits its restart after an error, need not catch up.
+        if injector.is_calm() && self.faults.unrestarted.lock().is_empty() && !self.run.is_over() {
+            self.health.await_idle_followers(fault, probes);
+        }
+        self.run.clients.hold(false);
     }
 
     /// Follows a partition's `targets_get`. The clients stand still until the links are cut, so that

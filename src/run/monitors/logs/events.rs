@@ -1,6 +1,6 @@
 //! Finds the protocol's events, and the patterns that faults wait for, in the lines of the logs.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
 use faults::Name;
@@ -20,6 +20,8 @@ use crate::units::ms;
 /// How many events a run records. A pattern that matches a flood must not fill the history.
 const EVENTS_MAX: u64 = 200_000;
 const NAME_CHARS_MAX: usize = 100;
+/// A lost reply or a restart may cause a second install of one snapshot. So many look like a loop.
+const INSTALLS_OF_A_LOOP: u64 = 3;
 
 type Listener = Box<dyn Fn(Logged) + Send>;
 
@@ -54,6 +56,8 @@ struct Found {
     /// The declared Raft groups that a line has named, each after its group of nodes.
     named: BTreeSet<(Option<String>, String)>,
     count: u64,
+    /// How many snapshots each node has installed in each Raft group, since any node last took one there.
+    installs: BTreeMap<(Name, Option<String>), u64>,
 }
 
 impl Follower {
@@ -114,6 +118,13 @@ impl Follower {
         for (sign, node) in self.found.lock().fresh.drain(..) {
             sightings.add(sign, node);
         }
+    }
+
+    /// Returns a node that installs one snapshot again and again, and begins to count anew.
+    pub(crate) fn take_snapshot_loop(&self) -> Option<Name> {
+        let installs = &mut self.found.lock().installs;
+        let mut loops = installs.extract_if(.., |_, count| *count >= INSTALLS_OF_A_LOOP);
+        loops.next().map(|((node, _), _)| node)
     }
 
     /// Reads a whole line, which `node` wrote after `since`.
@@ -223,6 +234,14 @@ impl Follower {
 
 impl Found {
     fn add(&mut self, logged: Logged, node: Name, since: Instant) {
+        match logged.event {
+            Event::SnapshotTaken => (self.installs).retain(|(_, of), _| *of != logged.raft_group),
+            Event::SnapshotInstalled => {
+                let replica = (node.clone(), logged.raft_group.clone());
+                *self.installs.entry(replica).or_default() += 1;
+            }
+            _ => {}
+        }
         self.matched.insert((logged.event, node));
         self.count += 1;
         if self.count <= EVENTS_MAX {
