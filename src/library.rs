@@ -86,7 +86,8 @@ impl Plan {
     /// As [`Plan::run`].
     pub fn run_until(&self, store: impl AsRef<Path>, interrupt: &Interrupt) -> Result<RunOutcome> {
         self.validate()?;
-        let imaged = crate::search::images::run(self, store.as_ref(), interrupt, &mut |_| {})?;
+        let (preloads, store) = (&Default::default(), store.as_ref());
+        let imaged = crate::search::images::run(self, preloads, store, interrupt, &mut |_| {})?;
         Ok(imaged.worst())
     }
 }

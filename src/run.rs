@@ -48,7 +48,7 @@ use crate::plan::format::{Counters, Plan};
 use crate::plan::{criteria, relocate};
 use crate::report;
 use crate::report::progress::{Outline, describe};
-use crate::store::boot::Boot;
+use crate::store::boot::{Boot, Order, Preloaded};
 use crate::store::{RunFolder, SURVEY, StoreError, catalog};
 
 /// Why no cluster starts on other systems.
@@ -72,9 +72,21 @@ pub(crate) fn run(
     interrupt: &Interrupt,
     watch: &mut dyn FnMut(&Notice),
 ) -> Result<Outcome, StoreError> {
+    run_on_preload(plan, None, store, interrupt, watch)
+}
+
+/// Like [`run`]. If another run has `preloaded` the data, this one starts on a copy of that.
+pub(crate) fn run_on_preload(
+    plan: &Plan,
+    preloaded: Option<&Preloaded>,
+    store: &Path,
+    interrupt: &Interrupt,
+    watch: &mut dyn FnMut(&Notice),
+) -> Result<Outcome, StoreError> {
     let plan = with_secrets(plan);
     let folder = RunFolder::for_plan(store, &plan)?;
     let _claim = catalog::claim(folder.path());
+    preloaded.map_or(Ok(()), |order| order.write(&folder))?;
     let _trace = cluster::trace::into_file(&folder.path().join(TRACE_FILE));
     let mut outcome = execute_and_judge(&plan, folder, interrupt, watch);
     publish(&mut outcome);

@@ -18,6 +18,7 @@ pub(crate) mod known;
 pub(crate) mod load;
 pub(crate) mod merge;
 pub(crate) mod nightly;
+pub(crate) mod preloads;
 pub(crate) mod rate;
 pub(crate) mod recipe;
 pub(crate) mod replay;

@@ -2,6 +2,7 @@
 
 mod clock_watcher;
 mod disks;
+mod former;
 mod patience;
 pub(crate) mod replacements;
 mod simulated;
@@ -106,6 +107,8 @@ pub struct ClusterOptions {
     /// The file in which each node's disk is recorded from its first start, and the time that the
     /// recording counts from.
     pub recordings: BTreeMap<Name, (PathBuf, Instant)>,
+    /// The folder that each node had in an earlier run, if it starts on a copy of the data that it left there.
+    pub former_folders: BTreeMap<Name, PathBuf>,
     /// An agent runs in plain mode, but as root it can still mount disks.
     pub(crate) is_agent: bool,
 }
@@ -145,6 +148,7 @@ pub struct Cluster {
     programs: ProgramNames,
     on_overdue: Option<OnOverdue>,
     recordings: BTreeMap<Name, (PathBuf, Instant)>,
+    former_folders: BTreeMap<Name, PathBuf>,
     /// Each node's restart commands, until its first start.
     restarts: Mutex<BTreeMap<Name, Vec<NodeCommand>>>,
     /// The version names of the nodes' programs. Empty if there is only one version.
@@ -248,6 +252,7 @@ impl Cluster {
             programs: options.programs,
             on_overdue: options.supervision.on_overdue,
             recordings: options.recordings,
+            former_folders: options.former_folders,
             restarts: Mutex::new(options.restarts),
             version_names: Vec::new(),
             teardown: Mutex::new(options.teardown),
@@ -286,6 +291,7 @@ impl Cluster {
         nodes.iter().try_for_each(|name| {
             let node = self.node(name)?;
             node.prepare()?;
+            self.take_former_data(node)?;
             self.begin_recording(node)
         })
     }

@@ -1,8 +1,8 @@
-//! Writes the files that a node is given, and creates and empties folders without harm to others' files.
+//! Writes the files that a node is given, and creates, copies and empties folders without harm to others' files.
 
 use std::fs::{self, OpenOptions};
 use std::io::{self, Write};
-use std::os::unix::fs::OpenOptionsExt;
+use std::os::unix::fs::{MetadataExt, OpenOptionsExt, lchown, symlink};
 use std::path::{Path, PathBuf};
 
 /// How many numbered names are tried.
@@ -44,6 +44,30 @@ pub(crate) fn create_unique(
         "{} and its numbered names are all taken (hint: remove those that killed runs have left)",
         wanted.display()
     )))
+}
+
+/// Copies folders, files and symbolic links, with their owners and modes.
+pub(crate) fn copy_folder(from: &Path, to: &Path) -> io::Result<()> {
+    let mut todo = vec![(from.to_owned(), to.to_owned())];
+    while let Some((from, to)) = todo.pop() {
+        let metadata = fs::symlink_metadata(&from)?;
+        if metadata.is_dir() {
+            fs::create_dir(&to)?;
+            fs::set_permissions(&to, metadata.permissions())?;
+            for entry in fs::read_dir(&from)? {
+                let name = entry?.file_name();
+                todo.push((from.join(&name), to.join(name)));
+            }
+        } else if metadata.is_symlink() {
+            symlink(fs::read_link(&from)?, &to)?;
+        } else if metadata.is_file() {
+            fs::copy(&from, &to)?;
+        } else {
+            continue;
+        }
+        lchown(&to, Some(metadata.uid()), Some(metadata.gid()))?;
+    }
+    Ok(())
 }
 
 /// Deletes all that is in a node's data folder. The node or its preparation may have put a link in

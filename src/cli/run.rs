@@ -94,7 +94,8 @@ fn make(
 ) -> Result<Outcome, StoreError> {
     announce(plan);
     let mut display = Display::of(Outline::of(plan));
-    let imaged = images::run(plan, store, interrupt, &mut |notice| display.show(notice));
+    let watch = &mut |notice: &_| display.show(notice);
+    let imaged = images::run(plan, &Default::default(), store, interrupt, watch);
     display.finish();
     imaged.map(Imaged::worst)
 }

@@ -27,7 +27,7 @@ use systems::definition::Documented;
 
 use super::checks::{linearizability, positions, raft};
 use crate::notes::ending::Stacks;
-use crate::notes::images::{CrashImage, IMAGES};
+use crate::notes::images::{CrashImage, IMAGES, Preload};
 use crate::notes::setup::Documentation;
 use crate::notes::{Note, Noted};
 use crate::symptom::{Fingerprint, Symptom, SymptomKind};
@@ -75,6 +75,10 @@ impl Diagnosis {
                 "The run directory has each node's image under {IMAGES}/."
             ));
         }
+        remarks.extend(Preload::last(&scene.nemesis).map(|noted| {
+            let at = seconds(noted.time_ns);
+            format!("All nodes restarted at {at}, on the data of the preload.")
+        }));
         remarks.extend(finding.remarks.clone());
         let outside = scene.findings.iter().find(|other| {
             finding.check == raft::NAME && other.symptom.kind != SymptomKind::BrokenInvariant

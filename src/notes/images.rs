@@ -1,4 +1,4 @@
-//! What a run records about crash images: that its disks were recorded, or that it starts on images.
+//! What a run records if another may start on its data, or if it starts on that of another.
 
 use serde::{Deserialize, Serialize};
 
@@ -30,6 +30,18 @@ impl Recording {
     pub(crate) fn history_ns(&self, disk_ns: u64) -> u64 {
         disk_ns.saturating_add_signed(-self.lead_ns)
     }
+}
+
+/// The operations before this note are copied from the run that has made the preload. Its nodes were killed,
+/// and these have started on copies of their data directories.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Preload {
+    /// The seed of that run.
+    pub seed: Option<u64>,
+}
+
+impl Note for Preload {
+    const NAME: &str = "preload";
 }
 
 /// All events before this note are copied from another run. The nodes start on what a crash at that

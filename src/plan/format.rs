@@ -227,6 +227,9 @@ pub struct WorkloadPlan {
     /// How many updates fill the system before the first fault.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) preload_updates: u64,
+    /// If set, a run of its own makes these updates with this seed, and the nodes start on a copy of its data.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) preload_seed: Option<u64>,
     /// The time to live of leases, in milliseconds; 0 for the definition's or the workload's own.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) lease_ms: u64,
@@ -406,6 +409,7 @@ impl Default for WorkloadPlan {
             mix: Mix::default(),
             large_value_bytes: 0,
             preload_updates: 0,
+            preload_seed: None,
             left_out: BTreeSet::new(),
         }
     }

@@ -291,6 +291,27 @@ impl Plan {
         (obstacles.into_iter()).find_map(|(is_there, why)| is_there.then_some(why))
     }
 
+    /// Returns the seed of the preload, if the run can start on one that another has made.
+    pub(crate) fn shared_preload(&self) -> Option<u64> {
+        (self.workload.preload_seed).filter(|_| {
+            self.workload.preload_updates > 0
+                && self.why_no_images().is_none()
+                // These need the first start.
+                && self.images.is_none()
+                && !self.schedule.disturbs_first_start()
+        })
+    }
+
+    /// Makes the run end as soon as the cluster has served, without any fault.
+    pub(crate) fn only_serve(&mut self) {
+        (self.schedule, self.duration_ms) = (Default::default(), 1);
+        self.faults.kinds.clear();
+        self.faults.must_have.clear();
+        // Faults that it copies with a history were judged in their own run.
+        self.faults.liveness_limit_ms = Some(0);
+        self.check.availability = None;
+    }
+
     pub(super) fn require_images(&self) -> Result<(), PlanError> {
         let refusal = |why| {
             Err(PlanError::new(format!(

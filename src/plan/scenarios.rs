@@ -192,7 +192,8 @@ impl Plan {
         Traits {
             has_snapshots: self.has_snapshots(),
             may_idle: self.has_independent_operations(),
-            may_disturb_start: self.why_first_start_is_spared().is_none(),
+            may_disturb_start: self.why_first_start_is_spared().is_none()
+                && self.workload.preload_seed.is_none(),
             rejoins_empty: self.rejoins_empty(),
         }
     }

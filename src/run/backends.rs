@@ -23,7 +23,8 @@ use super::system::commands::SystemCommands;
 use super::system::failpoints::SystemFailpoints;
 use super::system::{System, members};
 use crate::plan::format::Plan;
-use crate::store::{RunFolder, boot::Boot};
+use crate::store::RunFolder;
+use crate::store::boot::{Boot, Preloaded};
 
 /// The first that the plan asks for is chosen. Nodes are local if it asks for none.
 const ALL: &[Starter] = &[pipes::STARTER, containers::STARTER, hosts::STARTER];
@@ -82,6 +83,8 @@ pub(crate) struct Setup<'a> {
     pub exits: &'a Exits,
     /// Whether the run itself starts the nodes, under faults or on crash images.
     pub only_prepares: bool,
+    /// The run on whose data the nodes start, if any.
+    pub preloaded: Option<&'a Preloaded>,
     /// The time from which recordings of the disks count.
     pub origin: Instant,
 }

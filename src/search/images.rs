@@ -22,6 +22,7 @@ use std::time::Instant;
 use checkers::Verdict;
 use checkers::results::Check;
 
+use super::preloads::Preloads;
 use crate::interrupt::Interrupt;
 use crate::judge::diagnosis::{Diagnosis, other_violations};
 use crate::judge::outcome::Outcome;
@@ -45,6 +46,8 @@ pub(crate) struct Imaged {
     /// A run for each further violation, whose control or second try a stop has prevented.
     pub unconfirmed: Vec<Outcome>,
     pub booting_ms: u64,
+    /// Why it could not start on a shared preload.
+    pub why_own_preload: Option<String>,
 }
 
 impl Imaged {
@@ -54,15 +57,18 @@ impl Imaged {
     }
 }
 
-/// Like [`crate::run::run`], with the plan's images.
+/// Like [`Preloads::run`], with the plan's images.
 pub(crate) fn run(
     plan: &Plan,
+    preloads: &Preloads,
     store: &Path,
     interrupt: &Interrupt,
     watch: &mut dyn FnMut(&Notice),
 ) -> Result<Imaged, StoreError> {
+    let (run, why_own_preload) = preloads.run(plan, store, interrupt, watch)?;
     let mut imaged = Imaged {
-        run: crate::run::run(plan, store, interrupt, watch)?,
+        run,
+        why_own_preload,
         booted: None,
         failures: Vec::new(),
         unconfirmed: Vec::new(),
@@ -88,12 +94,21 @@ pub(crate) fn run(
 }
 
 /// Returns whether a run is valid, or only had too few operations or effects to be.
-fn holds_but_for_exercise(run: &Outcome) -> bool {
+pub(super) fn holds_but_for_exercise(run: &Outcome) -> bool {
     let holds = |check: &Check| {
         check.verdict == Verdict::Valid || check.name == crate::judge::checks::assumptions::NAME
     };
     run.failure.is_none()
         && (run.judged.as_ref()).is_some_and(|(_, judged)| judged.report.checks.iter().all(holds))
+}
+
+/// Returns why a run is not valid.
+pub(super) fn reason(run: &Outcome) -> String {
+    let of_checks = || run.judged.as_ref()?.1.report.reason.as_deref();
+    run.why_not_made()
+        .or_else(of_checks)
+        .unwrap_or_default()
+        .to_owned()
 }
 
 /// Returns what the boots must pass over, if a run's violation says nothing against its files. A system

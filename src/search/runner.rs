@@ -13,6 +13,7 @@ use parking_lot::Mutex;
 
 use super::images;
 use super::load::{self, Demand, Pace, Slots, Ticks};
+use super::preloads::Preloads;
 use super::run_summary::RunSummary;
 use super::stage::Stage;
 use crate::interrupt::{Interrupt, STOP_FILE};
@@ -49,6 +50,7 @@ struct Machine {
     pace: Option<Pace>,
     /// The thread of each run under way, by the run's number.
     threads: BTreeMap<u64, ThreadId>,
+    preloads: Arc<Preloads>,
 }
 
 struct Active<T> {
@@ -76,6 +78,8 @@ pub(crate) struct Finished {
     pub end_ms: u64,
     /// How busy the machine's processors were.
     pub load_percent: Option<u64>,
+    /// Why it could not start on a shared preload.
+    pub why_own_preload: Option<String>,
     /// If this is the run of a crash image: the runs of other failed images, and last the recorded one.
     pub others: Vec<Finished>,
 }
@@ -103,6 +107,7 @@ impl<T> Runner<T> {
             slots: Slots::new(jobs, Instant::now()),
             pace: None,
             threads: BTreeMap::new(),
+            preloads: Arc::default(),
         };
         Runner::on(Arc::new(machine.into()), store, jobs, interrupt)
     }
@@ -237,7 +242,8 @@ impl<T> Runner<T> {
             pace.room.begin(number, Demand::of(&plan));
         }
         let (store, interrupt) = (self.store.clone(), self.interrupt.clone());
-        let thread = spawn(number, plan.clone(), store, interrupt, self.sender.clone());
+        let (preloads, sender) = (machine.preloads.clone(), self.sender.clone());
+        let thread = spawn(number, plan.clone(), preloads, store, interrupt, sender);
         machine.threads.insert(number, thread);
         let run = Active {
             tag,
@@ -289,6 +295,7 @@ impl<T> Runner<T> {
                 slots,
                 pace,
                 threads,
+                ..
             } = &mut *self.machine.lock();
             slots.set_waiting(self.search, std::mem::take(&mut self.is_waiting));
             if let Some(pace) = pace {
@@ -379,6 +386,7 @@ impl Runner {
 fn spawn(
     id: u64,
     plan: Arc<Plan>,
+    preloads: Arc<Preloads>,
     store: PathBuf,
     interrupt: Interrupt,
     sender: Sender<(u64, Message)>,
@@ -387,7 +395,10 @@ fn spawn(
         // The runner outlives its runs, so it gets every message.
         let send = |message| drop(sender.send((id, message)));
         let watch = &|notice: &Notice| send(Message::Notice(notice.clone()));
-        let ended = catch_unwind(AssertUnwindSafe(|| make(&plan, &store, &interrupt, watch)));
+        let make = || make(&plan, &preloads, &store, &interrupt, watch);
+        let ended = catch_unwind(AssertUnwindSafe(make));
+        // The search may end with the message, and must then be the one that removes them.
+        drop(preloads);
         send(Message::Ended(Box::new(ended)));
     });
     spawned.thread().id()
@@ -395,6 +406,7 @@ fn spawn(
 
 fn make(
     plan: &Plan,
+    preloads: &Preloads,
     store: &Path,
     interrupt: &Interrupt,
     watch: &dyn Fn(&Notice),
@@ -402,7 +414,7 @@ fn make(
     tracing::debug!(seed = plan.seed, "a run of the search begins");
     let (begun, ticks, mut start_ms) = (Instant::now(), Ticks::now(), 0);
     let mut played = begun;
-    let imaged = images::run(plan, store, interrupt, &mut |notice| {
+    let imaged = images::run(plan, preloads, store, interrupt, &mut |notice| {
         match notice {
             Notice::Ready { after_ms } => (start_ms, played) = (*after_ms, Instant::now()),
             // Progress is reported only during the workload.
@@ -426,6 +438,7 @@ fn make(
         start_ms,
         end_ms,
         load_percent,
+        why_own_preload: imaged.why_own_preload.clone(),
         others: Vec::new(),
     };
     let elapsed_ms = summary.elapsed_ms;

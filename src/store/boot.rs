@@ -1,19 +1,18 @@
-//! The order to start a run's nodes on crash images, and the recordings that those come from.
+//! The order to start a run's nodes on the data of another run: on its crash images, or on its preload.
 
 use std::path::PathBuf;
 
-use basics::{Context, Error, Result};
+use basics::{Context, Result};
 use cluster::selection::Selection;
 use faults::Crash;
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::RunFolder;
+use super::{RunFolder, StoreError};
 use crate::notes::images::{CrashImage, Recording};
 use crate::plan::elections::USUAL_MS;
 use crate::plan::format::Plan;
 
-/// It exists only while its run is under way, since the recordings do not stay.
-const FILE: &str = "boot.json";
 /// Enough operations a second to notice soon that the cluster serves. A slow system gets fewer, since
 /// it refuses them all until it has a leader.
 const RATE_PER_S: u64 = 40;
@@ -41,15 +40,22 @@ pub(crate) struct Boot {
     pub is_hasty: bool,
 }
 
-impl Boot {
-    pub(crate) fn write(&self, folder: &RunFolder) -> Result<()> {
-        let json = serde_json::to_vec(self).map_err(Error::failed)?;
-        Ok(folder.write(FILE, &json)?)
+/// The order to start on what the run in this folder has preloaded.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Preloaded(pub PathBuf);
+
+/// What a run's folder tells its controller besides the plan. The file exists only until that has read it,
+/// since the other run does not stay.
+pub(crate) trait Order: Serialize + DeserializeOwned {
+    const FILE: &str;
+
+    fn write(&self, folder: &RunFolder) -> Result<(), StoreError> {
+        folder.write(Self::FILE, &serde_json::to_vec(self).unwrap_or_default())
     }
 
     /// Reads and removes a folder's order, if it has one.
-    pub(crate) fn take(folder: &RunFolder) -> Result<Option<Self>> {
-        let path = folder.path().join(FILE);
+    fn take(folder: &RunFolder) -> Result<Option<Self>> {
+        let path = folder.path().join(Self::FILE);
         if !path.exists() {
             return Ok(None);
         }
@@ -57,17 +63,34 @@ impl Boot {
         std::fs::remove_file(&path).or_failed(path.display())?;
         serde_json::from_slice(&json).or_failed(path.display())
     }
+}
 
+impl Order for Boot {
+    const FILE: &str = "boot.json";
+}
+
+impl Order for Preloaded {
+    const FILE: &str = "preloaded.json";
+}
+
+impl Preloaded {
+    /// Returns what is left to do of a plan. The stored plan is whole, so that a replay preloads anew.
+    pub(crate) fn rest_of(mut plan: Plan) -> Plan {
+        plan.workload.preload_updates = 0;
+        plan
+    }
+
+    pub(crate) fn former_folder_of(&self, node: &str) -> PathBuf {
+        super::node_in(&self.0, node)
+    }
+}
+
+impl Boot {
     /// Returns what is left to do of a plan. The stored plan is whole, so that a replay records anew.
     pub(crate) fn rest_of(&self, mut plan: Plan) -> Plan {
-        (plan.schedule, plan.duration_ms) = (Default::default(), 1);
+        plan.only_serve();
         plan.workload.preload_updates = 0;
         plan.images.take_if(|_| !self.is_recorded);
-        plan.faults.kinds.clear();
-        plan.faults.must_have.clear();
-        // The copied faults were judged in their own run.
-        plan.faults.liveness_limit_ms = Some(0);
-        plan.check.availability = None;
         // A client may keep to one node.
         plan.workload.clients = plan.system.nodes.len().max(2) as u64;
         // Which values are large depends on the rate.

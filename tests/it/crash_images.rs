@@ -14,7 +14,7 @@ use crate::support::{
     Output, assert_nothing_left, cluster_lock, run_in, runs, store, text, there_is, whitewater,
 };
 
-const DEFINITION: &str = r#"
+pub(crate) const DEFINITION: &str = r#"
 name = "files"
 nodes = 1
 workloads = ["register"]

@@ -59,6 +59,7 @@ mod obligations;
 mod online;
 mod own_workloads;
 mod pages;
+mod preloads;
 mod problems;
 mod processes;
 mod progress;

@@ -1,18 +1,16 @@
 //! The disks of a cluster's nodes, with their faults, recordings and crash images.
 
-use std::os::unix::fs::symlink;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, channel};
+use std::thread;
 use std::time::Duration;
-use std::{fs, io, thread};
 
 use basics::{Context, Result};
 use faults::evidence::Losses;
 use faults::target::{Census, FileAccess, Harm};
 use faults::{Crash, DiskRule, Spot, TargetError, Unavailable};
 use histories::Value;
-use nix::mount::{MsFlags, mount};
 
 use super::Cluster;
 use super::replacements::renew;
@@ -178,22 +176,5 @@ impl Cluster {
         self.end_first_start(node);
         self.begin_recording(node)?;
         Ok(losses)
-    }
-
-    /// Makes paths into `former`, the folder that a node had when its image was recorded, lead into its
-    /// present one, since the system may have stored them. Only the sandbox sees this.
-    pub fn redirect_folder(&self, name: &str, former: &Path) -> Result<()> {
-        let data = &self.disk(name)?.0.spec.data_dir;
-        // A bind mount would show what lies under the disk, which the node mounts in a namespace of its own.
-        let link_entries = || -> io::Result<()> {
-            let tmpfs = Some("tmpfs");
-            mount(tmpfs, former, tmpfs, MsFlags::empty(), Some("mode=755"))?;
-            for entry in fs::read_dir(data.parent().unwrap_or(data))? {
-                let entry = entry?;
-                symlink(entry.path(), former.join(entry.file_name()))?;
-            }
-            Ok(())
-        };
-        link_entries().or_failed(format!("failed to redirect {}", former.display()))
     }
 }

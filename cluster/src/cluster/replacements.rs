@@ -50,11 +50,7 @@ impl Replacements for Cluster {
         node.restart_with(next.commands);
         node.versions.lock().renew(next.versions);
         node.kill()?;
-        let renew = || renew(&node.spec.data_dir, &next.files);
-        let renewed = match node.disk() {
-            Some(disk) => disk.rewrite(renew),
-            None => renew(),
-        };
+        let renewed = node.rewrite_data(|| renew(&node.spec.data_dir, &next.files));
         renewed.map_err(|error| failed(error.to_string()))?;
         node.join_with(next.join_args);
         Ok(node.prepare_with(next.prepare)?)

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::io;
-use std::os::unix::fs::{MetadataExt, lchown, symlink};
 use std::path::{Path, PathBuf};
 
 use faults::target::Harm;
@@ -15,7 +14,7 @@ use super::files::Files;
 use super::journal::Ino;
 use super::pattern::matches;
 use super::tree::{ROOT, Tree};
-use crate::files::empty_data;
+use crate::files::{copy_folder, empty_data};
 
 /// The largest data folder that is copied. The node's disk stands still meanwhile.
 const COPY_BYTES_MAX: u64 = 1 << 30;
@@ -108,30 +107,6 @@ pub(super) fn harm(files: &mut Files, harm: &Harm) -> io::Result<Value> {
     // Whatever the node had not synced has reached the disk by now.
     files.reload()?;
     Ok(Value::List(done))
-}
-
-/// Copies folders, files and symbolic links, with their owners and modes.
-fn copy_folder(from: &Path, to: &Path) -> io::Result<()> {
-    let mut todo = vec![(from.to_owned(), to.to_owned())];
-    while let Some((from, to)) = todo.pop() {
-        let metadata = fs::symlink_metadata(&from)?;
-        if metadata.is_dir() {
-            fs::create_dir(&to)?;
-            fs::set_permissions(&to, metadata.permissions())?;
-            for entry in fs::read_dir(&from)? {
-                let name = entry?.file_name();
-                todo.push((from.join(&name), to.join(name)));
-            }
-        } else if metadata.is_symlink() {
-            symlink(fs::read_link(&from)?, &to)?;
-        } else if metadata.is_file() {
-            fs::copy(&from, &to)?;
-        } else {
-            continue;
-        }
-        lchown(&to, Some(metadata.uid()), Some(metadata.gid()))?;
-    }
-    Ok(())
 }
 
 /// Moves the content of `copy` into `data`, in place of its own. Lists files that this changed.

@@ -52,6 +52,7 @@ fn start(setup: &Setup<'_>) -> Result<Started> {
         relaying,
         exits,
         only_prepares,
+        preloaded,
         origin,
     } = *setup;
     let subnet = (mode == Mode::Plain).then(Subnet::claim).flatten();
@@ -116,6 +117,15 @@ fn start(setup: &Setup<'_>) -> Result<Started> {
     for node in plan.system.nodes.iter().filter(|_| plan.images.is_some()) {
         (options.recordings).insert(node.clone(), (recording_in(folder.path(), node), origin));
     }
+    if let Some(preloaded) = preloaded {
+        if mode == Mode::Plain {
+            return Err(Error::failed(
+                "without a sandbox, the nodes' addresses and folders differ from run to run",
+            ));
+        }
+        let former = |node: &Name| (node.clone(), preloaded.former_folder_of(node));
+        options.former_folders = plan.system.nodes.iter().map(former).collect();
+    }
     // Large values in small packets would congest the switch. But only a real packet has a checksum to break.
     let corrupts = (plan.schedule.faults.iter()).any(|fault| fault.action.kind() == Kind::Corrupt);
     options.keeps_offload = plan.workload.large_value_bytes > 0 && !corrupts;
@@ -136,9 +146,10 @@ fn start(setup: &Setup<'_>) -> Result<Started> {
         };
         let launched = cluster.launch(group.names(), start.one_by_one, &limits_ms);
         launched.or_failed("failed to start the cluster")?;
-        cluster
-            .control_entrance()
-            .run(|| group.run_steps(Moment::Bootstrap))?
+        match preloaded {
+            Some(_) => Ok(()),
+            None => (cluster.control_entrance()).run(|| group.run_steps(Moment::Bootstrap))?,
+        }
     })?;
     let versions = system.versions()?;
     if !versions.is_empty() {
@@ -199,7 +210,8 @@ impl Backend for Local {
 
     fn restore(&self, node: &str, boot: &Boot) -> Result<Losses> {
         (boot.former_folders_of(node))
-            .try_for_each(|former| self.cluster.redirect_folder(node, &former))?;
+            .try_for_each(|former| self.cluster.redirect_folder(node, &former))
+            .or_failed(format!("failed to redirect the former folder of {node}"))?;
         let (log, crash, selection) = boot.origin_of(node);
         (self.cluster).restore_image(node, &log, boot.instant_ns, crash, selection)
     }

@@ -7,6 +7,7 @@ mod ending;
 mod faults;
 mod health;
 mod image;
+mod inheritance;
 mod injection;
 mod monitors;
 mod notes;
@@ -47,7 +48,7 @@ use crate::run::pace::Pace;
 use crate::run::phase::{Phase, Signal};
 use crate::run::stacks;
 use crate::run::system::System;
-use crate::store::boot::Boot;
+use crate::store::boot::{Boot, Order, Preloaded};
 use crate::store::{RunFolder, SURVEY, TESTS, examination};
 use crate::units::ms;
 use beginning::Beginning;
@@ -105,7 +106,9 @@ fn start_run_and_stop(
     notifier: &Notifier,
 ) -> Result<Notice, Failure> {
     let (begun, boot) = (Instant::now(), Boot::take(folder)?);
-    let rest = boot.as_ref().map(|boot| boot.rest_of(plan.clone()));
+    let preloaded = Preloaded::take(folder)?;
+    let rest = (boot.as_ref().map(|boot| boot.rest_of(plan.clone())))
+        .or_else(|| preloaded.as_ref().map(|_| Preloaded::rest_of(plan.clone())));
     let plan = rest.as_ref().unwrap_or(plan);
     let is_survey = folder.path().join(SURVEY).exists();
     let only_prepares = is_survey || boot.is_some() || plan.schedule.disturbs_first_start();
@@ -123,6 +126,7 @@ fn start_run_and_stop(
         relaying,
         exits,
         only_prepares,
+        preloaded: preloaded.as_ref(),
         origin: begun,
     })?;
     let served = groups.iter().find(|it| it.definition.has_clients());
@@ -254,6 +258,8 @@ fn start_run_and_stop(
         logs.end_startup();
     }
     run.note_beginning()?;
+    (preloaded.iter()).try_for_each(|preloaded| run.inherit_preload(preloaded))?;
+    run.note_first_leaders();
     run.note_events(recorder.clone());
     logs.record_failures(recorder.clone(), &clock);
     exits.precede_by(logs.flusher());
@@ -287,7 +293,9 @@ fn start_run_and_stop(
         ),
     };
     run.note_end();
-    plan.images.iter().for_each(|_| run.note_recording(begun));
+    if plan.images.is_some() || plan.workload.preload_updates > 0 {
+        run.note_recording(begun);
+    }
     run.note_emulation()?;
     // A lost cluster is the cause of any later error, so report the loss.
     if let Some(why) = backend.lost() {

@@ -6,6 +6,7 @@ mod growth;
 mod images;
 mod leaks;
 mod lessons;
+mod preload;
 mod rare;
 mod settings;
 mod space;

@@ -428,6 +428,9 @@ impl Campaign {
         if job.purpose == Purpose::Measuring {
             cell.measure(&finished);
         }
+        if let Some((planner, why)) = cell.planner.as_mut().zip(finished.why_own_preload.take()) {
+            planner.lessons.preload.obstacle = Some(why);
+        }
         let run = &mut finished.summary;
         (run.number, run.cell) = (job.number, cell.summary.name.clone());
         (run.load_percent, run.omissions) = (finished.load_percent, job.omissions.clone());

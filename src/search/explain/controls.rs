@@ -74,7 +74,9 @@ pub(super) fn less_data(plan: &Plan, _: &Original) -> Vec<Plan> {
 fn with_less_data(plan: &Plan) -> impl Iterator<Item = Control> {
     let controls = [
         Control {
-            plan: changed(plan, |plan| plan.workload.preload_updates = 0),
+            plan: changed(plan, |plan| {
+                (plan.workload.preload_updates, plan.workload.preload_seed) = (0, None);
+            }),
             change: Change::WithoutPreload,
         },
         Control {

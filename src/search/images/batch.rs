@@ -10,8 +10,9 @@ use basics::Result;
 
 use super::Imaged;
 use super::pool::Pool;
+use super::reason;
 use super::source::Image;
-use super::trial::{Company, Shown, Trials, discard, fingerprint, is_invalid, preserve, reason};
+use super::trial::{Company, Shown, Trials, discard, fingerprint, is_invalid, preserve};
 use crate::interrupt::{Interrupt, STOP_FILE};
 use crate::judge::outcome::Outcome;
 use crate::notice::Notice;

@@ -9,9 +9,9 @@ use basics::{Context, Error, Result};
 use checkers::Verdict;
 use parking_lot::Mutex;
 
-use super::holds_but_for_exercise;
 use super::shrink::shrink;
 use super::source::{Image, checksum};
+use super::{holds_but_for_exercise, reason};
 use crate::interrupt::{Interrupt, STOP_FILE};
 use crate::judge::checks::replicas;
 use crate::judge::crashes::CrashCount;
@@ -413,12 +413,4 @@ fn last_words(run: &Outcome) -> BTreeSet<String> {
         .map(|crash| crash.identity)
         .chain(complaints(run))
         .collect()
-}
-
-pub(super) fn reason(run: &Outcome) -> String {
-    let of_checks = || run.judged.as_ref()?.1.report.reason.as_deref();
-    run.why_not_made()
-        .or_else(of_checks)
-        .unwrap_or_default()
-        .to_owned()
 }

@@ -63,6 +63,7 @@ fn follow(
             start_ms: 0,
             end_ms: 0,
             load_percent: None,
+            why_own_preload: None,
             others: Vec::new(),
         };
         search.record(run).unwrap();

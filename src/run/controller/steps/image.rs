@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use basics::{Context, Error, Result};
+use basics::{Error, Result};
 use faults::kinds::Kind;
 use faults::{Crash, Name};
-use histories::{Completion, Encoding, EventType, Fault, FaultPhase, Outcome, Process, Value};
+use histories::{Event, Fault, FaultPhase, Value};
 use systems::definition::Moment;
 
 use super::{Faults, Health, Run};
@@ -20,7 +20,7 @@ use crate::plan::images::Activity;
 use crate::plan::limits::RECOVERY_MIN_MS;
 use crate::run::monitors::readiness;
 use crate::run::pace::Wait;
-use crate::store::{self, boot::Boot};
+use crate::store::boot::Boot;
 use crate::units::ms;
 
 const POLL: Duration = Duration::from_millis(10);
@@ -148,60 +148,23 @@ impl Images<'_> {
         self.end_crash(away)
     }
 
-    /// Copies the events before the crash, ends what was under way, and lets clients and clock go on
-    /// from there. Returns the first id that no fault has.
+    /// Copies the history before the crash, and ends the faults that were in force. Returns the first id
+    /// that no fault has.
     fn copy_history(&self) -> Result<u64> {
-        let format = Encoding::from(self.run.plan.history_format).format();
-        let history = histories::read_file(&store::history_in(&self.boot.source), Some(format));
-        let events = history.or_failed("failed to read the recorded run")?.events;
-        let crash_ns = self.boot.recording.history_ns(self.boot.instant_ns);
-        let (mut pending, mut faults, mut last_process) = (BTreeMap::new(), BTreeMap::new(), 0);
-        for (place, event) in events.iter().enumerate() {
-            match (event.process, Fault::try_from(&event)) {
-                _ if event.time_ns >= crash_ns => break,
-                (Process::Client(process), _) => {
-                    last_process = last_process.max(process);
-                    let is_open = event.kind == EventType::Invoke;
-                    pending.insert(
-                        process,
-                        is_open.then(|| (event.f.clone(), event.key.clone())),
-                    );
-                }
-                (_, Ok(fault)) => drop(faults.insert(fault.id, fault)),
-                _ if COPIED.contains(&&*event.f) => {}
-                _ => continue,
-            }
-            self.run.recorder.copy(event, events.log_position(place))?;
-        }
-        self.run.clock.start_at(Duration::from_nanos(crash_ns));
-        for (process, (f, key)) in pending
-            .into_iter()
-            .filter_map(|(id, open)| Some((id, open?)))
-        {
-            self.run.recorder.complete(Completion {
-                process,
-                f,
-                key,
-                outcome: Outcome::Info,
-                value: Value::Nil,
-                node: None,
-                error: Some("the cluster crashed".into()),
-                path: Vec::new(),
-            })?;
-        }
+        let (recording, mut faults) = (&self.boot.recording, BTreeMap::new());
+        let events = self.run.events_of(&self.boot.source)?;
+        let crash_ns = recording.history_ns(self.boot.instant_ns);
+        let is_copied = |event: &Event| {
+            let fault = Fault::try_from(event).map(|fault| faults.insert(fault.id, fault));
+            fault.is_ok() || COPIED.contains(&&*event.f)
+        };
+        self.run.inherit(&events, recording, crash_ns, is_copied)?;
         for fault in faults
             .values()
             .filter(|fault| fault.phase != FaultPhase::Heal)
         {
             self.run.recorder.fault(&healed(fault.clone()))?;
         }
-        // A system may know a client by its process, and take a new request for an old one.
-        self.run.clients.continue_after(last_process);
-        self.run
-            .clients
-            .load
-            .keys
-            .continue_after(&self.boot.recording.generations);
         Ok(faults.keys().last().map_or(1, |id| id + 1))
     }
 

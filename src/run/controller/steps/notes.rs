@@ -50,7 +50,7 @@ impl Run<'_> {
         }
     }
 
-    /// Records what a run on this one's images needs. Its disks count their time from `origin`.
+    /// Records what a run on this one's images or preload needs. Its disks count their time from `origin`.
     pub(crate) fn note_recording(&self, origin: Instant) {
         let zero = self.clock.beginning();
         let lead_ns = (zero - origin).as_nanos() as i64 - (origin - zero).as_nanos() as i64;
@@ -99,7 +99,6 @@ impl Run<'_> {
                 self.note(Declared { group, raft_groups });
             }
         }
-        self.note_first_leaders();
         if let Ok(failpoints) = self.cluster.backend.target().failpoints() {
             self.note(FailpointNames(failpoints.points().to_vec()));
         }

@@ -13,6 +13,7 @@ use histories::History;
 use super::Planner;
 use super::images::Images;
 use super::leaks::Leaks;
+use super::preload::SharedPreload;
 use super::rare::Rare;
 use super::strategies::PADDING_BYTES;
 use crate::notes::Note;
@@ -41,6 +42,7 @@ pub(in crate::search::campaign) struct Lessons {
     pub(super) rare: Rare,
     pub(super) images: Images,
     pub(super) leaks: Leaks,
+    pub preload: SharedPreload,
     /// The least processor time that a node's start has taken.
     pub(super) start_cost_ms: Option<u64>,
     /// Whether a text came back in its trial, and whether a large value did. `None` until a run has sent some.
@@ -122,6 +124,7 @@ impl Planner {
                  (hint: events.snapshot_installed, timing.snapshot_writes)"
             )),
             self.remark_on_images(),
+            lessons.preload.remark(),
             (lessons.has_read_text == Some(false)).then(|| format!(
                 "no large values: no text that was written in place of a number came back \
                  (hint: whitewater run --faults none --large-values {PADDING_BYTES})"

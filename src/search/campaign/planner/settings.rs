@@ -42,7 +42,7 @@ pub(super) struct Needs {
     /// How many writes a node must miss to need a snapshot.
     lag_writes: Option<u64>,
     has_client_programs: bool,
-    may_preload: bool,
+    pub may_preload: bool,
     takes_large_values: bool,
     is_deterministic: bool,
 }

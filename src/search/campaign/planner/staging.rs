@@ -3,7 +3,7 @@
 use faults::kinds::Kind;
 use faults::scenario::{Load, Scenario, State};
 
-use super::{Drawn, Planner, settings};
+use super::{Drawn, Planner, Purpose, settings};
 use crate::plan::format::Plan;
 use crate::plan::scenarios::{NOMINAL_ELECTION_MS, ScenarioPlan};
 use crate::plan::{self, PlanError};
@@ -103,13 +103,17 @@ impl Planner {
             &definition,
             &space.base.system.options,
         );
-        let timing = space.timing(plan)?;
-        let election_ms = timing.map_or(NOMINAL_ELECTION_MS, |timing| timing.election_ms);
         let stores_text = lessons.has_read_text == Some(true)
             || plan.has_kv() && !Doubt::settled(plan, &space.typed).contains(&Doubt::Text);
-        let needs = settings::Needs::of(plan, (load, is_walk), timing, stores_text);
+        let needs = settings::Needs::of(plan, (load, is_walk), space.timing(plan)?, stores_text);
         settings::vary_load(plan, needs, &space.typed, bags);
+        // A walk for another purpose needs its own settings.
+        if needs.may_preload && run.purpose == Purpose::Search {
+            lessons.preload.share(plan);
+        }
 
+        let timing = space.timing(plan)?;
+        let election_ms = timing.map_or(NOMINAL_ELECTION_MS, |timing| timing.election_ms);
         let guessed_ms = timing.map(|timing| (timing.start_ms / 2).min(election_ms));
         let usual_ms = match lessons.start_cost_ms.or(guessed_ms).filter(|_| is_walk) {
             Some(start_ms) => ((WALK_ELECTIONS * election_ms).max(WALK_STARTS * start_ms))

@@ -56,6 +56,7 @@ fn end_with(
         start_ms: 0,
         end_ms: 0,
         load_percent: None,
+        why_own_preload: None,
         others: Vec::new(),
     };
     campaign.record(job, run, &mut |_| {}).unwrap();

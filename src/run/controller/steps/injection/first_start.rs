@@ -126,6 +126,7 @@ pub(crate) fn control(
         relaying,
         exits: &Exits::default(),
         only_prepares: false,
+        preloaded: None,
         origin: Instant::now(),
     })?;
     let groups: Vec<Group<'_>> = started

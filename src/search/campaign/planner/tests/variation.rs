@@ -58,6 +58,23 @@ fn unset_options_vary_and_scenarios_rotate() {
 }
 
 #[test]
+fn several_walks_share_a_preload_and_all_that_it_depends_on() {
+    let mut made = plans("--scenarios walk --workload kv --nodes 3 --disk ext4", 200);
+    made.retain(|plan| plan.workload.preload_updates > 0);
+    let shares = |one: &Plan, other: &Plan| one.shared_preload() == other.shared_preload();
+    let groups = Vec::from_iter(made.chunk_by(shares));
+    assert!(groups.len() >= 2 && groups[0].len() == 8, "{}", made.len());
+    for group in groups {
+        let first = &group[0];
+        assert_eq!(first.shared_preload(), Some(first.seed));
+        for plan in &group[1..] {
+            assert!(plan.system == first.system && plan.workload == first.workload);
+            assert_ne!(plan.schedule, first.schedule);
+        }
+    }
+}
+
+#[test]
 fn a_run_has_the_load_that_its_scenarios_need() {
     for plan in plans("", 100) {
         if plan.has_scene(Scenario::Walk) {
