@@ -11,6 +11,8 @@ pub(crate) const RECOVERY_MIN_MS: u64 = 10_000;
 const RECOVERY_PER_START: u64 = 3;
 /// The least wait under a limit that is only assumed.
 pub(crate) const ASSUMED_WAIT_MIN_MS: u64 = 60_000;
+/// How long a replica may stand still if it may have to receive a snapshot of large values.
+const LARGE_SETTLE_MS: u64 = 20_000;
 
 /// What a limit rests on.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -84,11 +86,14 @@ impl Plan {
         }
     }
 
-    /// Returns how long a replica of this group may stand still. It may have to wait for an election.
+    /// Returns how long a replica of this group may stand still. It may have to wait for an election, or
+    /// for a snapshot, whose transfer shows in no position.
     pub(crate) fn settle_limit(&self, group: &Definition, start_ms: u64) -> Limit {
         let declared_ms = group.replicas.as_ref().and_then(|it| it.settle_ms);
         let usual = || self.recovery_limit(start_ms).at_least(Replicas::SETTLE_MS);
-        (declared_ms.map_or_else(usual, Limit::declared)).at_least(self.elections_ms())
+        let transfer_ms = LARGE_SETTLE_MS * u64::from(self.workload.large_value_bytes > 0);
+        (declared_ms.map_or_else(usual, Limit::declared))
+            .at_least(self.elections_ms().max(transfer_ms))
     }
 
     /// Returns the limit for serving under faults, unless the run has none.
@@ -150,6 +155,12 @@ mod tests {
                 (10, Elections),
             ),
             ("", (10, Elections), (15, Declared), (5, Declared)),
+            (
+                "--large-values 1MiB",
+                (10, Elections),
+                (15, Declared),
+                (20, Declared),
+            ),
             (
                 "--system redis",
                 (60, Assumed),
