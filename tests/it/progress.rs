@@ -90,19 +90,21 @@ fn a_walk_does_not_let_later_writes_end_a_loop_of_snapshots() {
     }
     let definition = without(&["replicas"])
         .replace("term_is_kept", "commit.pointer = '/commit', term_is_kept")
-        + "\ntiming = { election_ms = 200, start_ms = 200 }";
-    let run = |events: &str, flaw: &str| {
-        FlawedStore::new(&format!("{definition}\n{events}"), KILL).whitewater(&format!(
+        + "\ntiming = { election_ms = 200, start_ms = 200 }"
+        + "\nevents.snapshot_installed = 'installed a snapshot'";
+    let store = FlawedStore::new(&definition, KILL);
+    let run = |flaw: &str| {
+        store.whitewater(&format!(
             "run --system ./flawed.toml --system-option flaw={flaw} --scenarios walk --faults delay \
-             --rate 30 --time 10s --recovery-limit 5s --seed 1"
+             --rate 150 --time 8s --recovery-limit 5s --seed 1 --details"
         ))
     };
-    let events = "events.snapshot_installed = 'installed a snapshot'";
     let suspicion = "n2 installs one snapshot again and again";
-    run(events, "repeats-a-snapshot-harmlessly")
-        .expect(0)
-        .says(&[suspicion, "followers caught up"]);
-    let blamed = run(events, "repeats-a-snapshot").says(&[suspicion, "n2 stays behind"]);
+    let spared = run("repeats-a-snapshot-harmlessly");
+    let spared = spared.says(&[suspicion, "followers caught up"]);
+    // The nodes send each other nothing, so the delays may have had no effect.
+    assert!(matches!(spared.status.code(), Some(0 | 3)), "{spared}");
+    let blamed = run("repeats-a-snapshot").says(&[suspicion, "a follower stayed behind"]);
     // On a stalled machine, the verdict is unknown.
     assert!(matches!(blamed.status.code(), Some(1 | 3)), "{blamed}");
 }

@@ -17,7 +17,7 @@ from pathlib import Path
 
 KEYS_MAX = 20
 # The counts of writes during which n2 installs one snapshot again and again.
-LOOP = range(40, 100)
+LOOP = range(20, 120)
 
 flaw, name, address, shared = sys.argv[1:]
 with open("starts", "a") as starts:
