@@ -2,13 +2,17 @@
 //!
 //! A run without faults fills the system. A second one, the control, starts on a copy of its data directories
 //! and reads the keys back. Only then do other runs start on copies, since a system that keeps state
-//! elsewhere would be blamed for its loss.
+//! elsewhere would be blamed for its loss. If the control fails, a third run restarts its nodes in place. That
+//! tells such a system from one that loses its data.
 
 use std::collections::VecDeque;
 use std::path::Path;
 use std::sync::Arc;
 
 use checkers::Verdict;
+use faults::Role;
+use faults::kinds::{Action, Kill, Kind};
+use faults::schedule::Planned;
 use parking_lot::Mutex;
 
 use super::images::{holds_but_for_exercise, reason};
@@ -22,6 +26,9 @@ use crate::store::{RunFolder, StoreError};
 
 /// So many preloads stay on disk. Shrinking goes back and forth between a few.
 const KEPT_MAX: usize = 4;
+/// How long the nodes are down in the third run, and how long that lasts after its preload.
+const DOWN_MS: u64 = 100;
+const RESTART_RUN_MS: u64 = 1_000;
 
 /// The preloads of a search, the one used last at the end. Each is removed once no run needs it.
 #[derive(Default)]
@@ -53,7 +60,7 @@ impl Data {
 
 impl Preloads {
     /// Like [`run`], but on a shared preload if the plan asks for one. If the run had to make its own, also
-    /// returns why. If the shared one fails or is stopped, its run stands for this one.
+    /// returns why. If a run for the shared one fails or is stopped, that stands for this one.
     pub(crate) fn run(
         &self,
         plan: &Plan,
@@ -131,5 +138,21 @@ fn make(
         false => Err(reason(&checked)),
     };
     checked.folder.remove()?;
+    if made.is_err() {
+        let restarted = run(&with_restart(filling), store, interrupt, watch)?;
+        if restarted.stopped || !holds_but_for_exercise(&restarted) {
+            return Ok(Err(restarted.into()));
+        }
+        restarted.folder.remove()?;
+    }
     Ok(Ok(made))
+}
+
+/// Lets a plan without faults kill all nodes after its preload.
+fn with_restart(mut plan: Plan) -> Plan {
+    let (kill, nodes) = (Kill { target: Role::All }, plan.system.nodes.clone());
+    plan.schedule.faults = vec![Planned::new(1, 0, DOWN_MS, Action::Kill(kill), nodes)];
+    plan.faults.kinds.insert(Kind::Kill, 1);
+    (plan.faults.explicit, plan.duration_ms) = (true, RESTART_RUN_MS);
+    plan
 }

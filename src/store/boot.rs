@@ -50,7 +50,12 @@ pub(crate) trait Order: Serialize + DeserializeOwned {
     const FILE: &str;
 
     fn write(&self, folder: &RunFolder) -> Result<(), StoreError> {
-        folder.write(Self::FILE, &serde_json::to_vec(self).unwrap_or_default())
+        let json = serde_json::to_vec(self).map_err(|error| StoreError::Io {
+            action: "write",
+            path: folder.path().join(Self::FILE),
+            source: error.into(),
+        })?;
+        folder.write(Self::FILE, &json)
     }
 
     /// Reads and removes a folder's order, if it has one.

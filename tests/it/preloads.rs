@@ -22,7 +22,8 @@ fn campaign(flaw: &str) -> Option<(TempDir, Output)> {
     fs::write(folder.path().join("files.toml"), definition).unwrap();
     let line = format!(
         "campaign --system ./files.toml --system-option flaw={flaw} --scenarios walk --faults kill \
-         --preload 60 --clients 3 --timeout 5s --run-time 3s --runs 4 --jobs 2 --seed 1 --keep-all --store ."
+         --preload 60 --clients 3 --timeout 5s --run-time 3s --runs 4 --jobs 2 --seed 1 --keep-all --store . \
+         --explain 0% --replays 0"
     );
     let (_lock, mut command) = (cluster_lock(), command(&Vec::from_iter(line.split(' '))));
     command.current_dir(folder.path());
@@ -66,4 +67,15 @@ fn state_outside_the_data_directory_makes_each_walk_preload_its_own() {
     let output = output.expect(0).says(&["each walk makes its own preload"]);
     assert!(shared_beginnings(store.path()).is_empty(), "{output}");
     assert_eq!(runs(&store.path().join("campaign-1")).len(), 4, "{output}");
+}
+
+#[test]
+#[ignore = "slow, in CI"]
+fn a_restart_that_loses_the_preload_does_not_pass_for_state_elsewhere() {
+    let Some((store, output)) = campaign("loads-few-keys") else {
+        return;
+    };
+    let output = output.expect(1).says(&["lost write"]);
+    let summary = fs::read_to_string(store.path().join("campaign-1/summary.txt")).unwrap();
+    assert!(!summary.contains("its own preload"), "{output}");
 }

@@ -42,6 +42,8 @@ def save(key, text):
 
 
 values = {file.stem: int(file.read_text()) for file in data.glob("*.value")}
+if flaw == "loads-few-keys":
+    values = dict(sorted(values.items())[:3])
 if flaw == "in-place-and-stops" and values:
     # Only a control gets this far, and it is booted after the failure. Stop as a campaign's end would.
     for recording in Path("../../../..").glob("*/n1.changes"):

@@ -1,5 +1,7 @@
 //! Which walks share a preload.
 
+use faults::kinds::Kind;
+
 use crate::plan::format::{Plan, SystemPlan, WorkloadPlan};
 
 /// So many walks start on one preload. They have the same nodes, options and load, so the next one gets others.
@@ -16,7 +18,10 @@ pub(in crate::search::campaign) struct SharedPreload {
 impl SharedPreload {
     /// Gives a walk with a preload the settings of the shared one, or lets it make the next.
     pub(super) fn share(&mut self, plan: &mut Plan) {
-        let can_share = self.obstacle.is_none() && plan.why_no_images().is_none();
+        // The data is what a kill leaves, and the options may rule kills out.
+        let can_share = plan.faults.kinds.contains_key(&Kind::Kill)
+            && plan.why_no_images().is_none()
+            && self.obstacle.is_none();
         if plan.workload.preload_updates == 0 || !can_share {
             return;
         }
@@ -33,7 +38,7 @@ impl SharedPreload {
         let why = self.obstacle.as_ref()?;
         Some(format!(
             "each walk makes its own preload: the nodes did not serve on a copy of their data \
-             directories, as if they kept state elsewhere or lost it in a kill: {why}"
+             directories, as if they kept state elsewhere: {why}"
         ))
     }
 }

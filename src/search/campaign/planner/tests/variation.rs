@@ -72,6 +72,8 @@ fn several_walks_share_a_preload_and_all_that_it_depends_on() {
             assert_ne!(plan.schedule, first.schedule);
         }
     }
+    let unkilled = plans("--scenarios walk --faults pause --preload 50", 10);
+    assert_eq!(values(&unkilled, Plan::shared_preload), [None]);
 }
 
 #[test]
