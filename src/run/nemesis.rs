@@ -128,6 +128,7 @@ pub(crate) fn follow(
         last_begun: None,
         highest_begun: 0,
         is_examining: false,
+        examinations: 0,
         healed_at_writes: None,
         ended_by: None,
         operations_seen: 0,
@@ -177,6 +178,8 @@ struct Passage<'a> {
     highest_begun: u64,
     /// Whether the clients are held, and the faults end, because of a loop of snapshots.
     is_examining: bool,
+    /// How often that has happened.
+    examinations: u64,
     /// The count of writes at the latest healing, until members that failed to return were asked again.
     healed_at_writes: Option<u64>,
     /// The ID of the fault that has ended the run.

@@ -102,6 +102,10 @@ fn a_walk_does_not_let_later_writes_end_a_loop_of_snapshots() {
     let suspicion = "n2 installs one snapshot again and again";
     let spared = run("repeats-a-snapshot-harmlessly");
     let spared = spared.says(&[suspicion, "followers caught up"]);
+    assert!(
+        spared.to_string().matches(suspicion).count() <= 3,
+        "{spared}"
+    );
     // The nodes send each other nothing, so the delays may have had no effect.
     assert!(matches!(spared.status.code(), Some(0 | 3)), "{spared}");
     let blamed = run("repeats-a-snapshot").says(&[suspicion, "a follower stayed behind"]);

@@ -10,6 +10,9 @@ use faults::scenario::Scenario;
 
 use super::{Passage, Phase};
 
+/// A run examines so many loops. A system that often installs snapshots without harm must still get its faults.
+const EXAMINATIONS_MAX: u64 = 3;
+
 impl Passage<'_> {
     /// On such a loop, holds the clients and lets the faults end. Once they have, the schedule's time
     /// stands still while the followers catch up. Returns `false` if the run ends.
@@ -18,6 +21,7 @@ impl Passage<'_> {
         // Other scenarios need their faults to last, and end with a checkpoint soon enough.
         if let Some(node) = nemesis.logs.follower.take_snapshot_loop()
             && !self.is_examining
+            && self.examinations < EXAMINATIONS_MAX
             && self.scenario_of(self.highest_begun) == Some(Scenario::Walk)
         {
             self.is_examining = (nemesis.suspect_loop)(&node);
@@ -30,6 +34,7 @@ impl Passage<'_> {
         (nemesis.examine_idle)(self.highest_begun, injector);
         self.start += begun.elapsed();
         self.is_examining = false;
+        self.examinations += 1;
         nemesis.signal.phase() == Phase::Main
     }
 }
