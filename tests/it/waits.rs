@@ -79,7 +79,7 @@ fn a_campaign_and_its_merge_compare_with_the_earlier_one_and_name_a_changed_opti
     let campaign = |store: &Path, election_ms: u64| {
         let (store, before) = (text(store), text(&before));
         let line = format!(
-            "campaign --runs 1 --run-time 1s --system-option election-ms={election_ms} --store {store} --against {before}"
+            "campaign --runs 1 --run-time 1s --keys 1 --clients 10 --system-option election-ms={election_ms} --store {store} --against {before}"
         );
         with_limits(folder.path(), "", &line).expect(0)
     };
