@@ -34,8 +34,8 @@ const RESTART_RUN_MS: u64 = 1_000;
 #[derive(Default)]
 pub(crate) struct Preloads(Mutex<VecDeque<(Key, Slot)>>);
 
-/// What the data depends on.
-type Key = (SystemPlan, WorkloadPlan);
+/// What the data depends on. The last is whether the nodes have disks, which shifts the process IDs that they store.
+type Key = (SystemPlan, WorkloadPlan, bool);
 /// The first run that locks it fills it, and the others wait for that.
 type Slot = Arc<Mutex<Option<Made>>>;
 /// The data, or why the control failed on it.
@@ -91,8 +91,9 @@ impl Preloads {
     }
 
     fn slot_of(&self, plan: &Plan) -> Slot {
-        let (mut key, mut kept) = ((plan.system.clone(), plan.workload.clone()), self.0.lock());
+        let mut key = (plan.system.clone(), plan.workload.clone(), plan.disk_faults);
         key.0.grown_start_limit_ms = None;
+        let mut kept = self.0.lock();
         let place = kept.iter().position(|(known, _)| *known == key);
         let known = place.and_then(|place| kept.remove(place));
         let slot = known.map(|(_, slot)| slot).unwrap_or_default();
@@ -115,7 +116,6 @@ fn make(
     let mut control = plan.clone();
     control.only_serve();
     control.faults.scenarios = None;
-    control.drop_unused_disks();
     let mut filling = control.clone();
     (filling.seed, filling.workload.preload_seed) = (seed, None);
     let watch = &mut |notice: &Notice| {

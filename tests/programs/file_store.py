@@ -17,6 +17,10 @@ if flaw == "in-place":
     with open("reserved", "a") as reserved:
         os.posix_fallocate(reserved.fileno(), 0, 1 << 20)
         os.fsync(reserved.fileno())
+if flaw == "keeps-a-pid-file":
+    holder = Path("pid").read_text() if Path("pid").exists() else ""
+    assert holder in ("", str(os.getpid())) or not Path("/proc", holder).exists(), holder
+    Path("pid").write_text(str(os.getpid()))
 if flaw == "stores-its-path":
     with open("homes", "a") as homes:
         print(Path.cwd(), file=homes, flush=True)
