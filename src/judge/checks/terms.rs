@@ -36,6 +36,9 @@ const LISTED_MAX: usize = 5;
 /// A node may report a term before persisting it. After this long, the term counts as persisted.
 const PERSISTED_AFTER_NS: u64 = 200_000_000;
 
+/// A term may be reported this long after the node has taken it.
+const REPORTED_WITHIN_NS: u64 = 1_000_000_000;
+
 const RAFT_GROUPS_HINT: &str =
     "if the nodes run several Raft groups, capture `(?<group>…)` under [events]";
 
@@ -76,7 +79,8 @@ fn of_group(record: &Record<'_>, group: &Group, later: &[Group]) -> Option<Check
         return None;
     }
     let (mut findings, mut excused) = (Vec::new(), Vec::new());
-    let mut all = breaches(&roles, &steps, recovery::has_recovered(&record.nemesis));
+    let has_recovered = recovery::has_recovered(&record.nemesis);
+    let mut all = breaches(&roles, &steps, &record.faults, has_recovered);
     let votes = votes::second_votes(&steps, &record.faults, &record.nemesis);
     let mut certain = votes.iter().filter(|vote| vote.is_certain);
     let hint = match all.is_empty() && certain.all(|vote| vote.rests_on_candidacy) {
@@ -106,7 +110,7 @@ fn of_group(record: &Record<'_>, group: &Group, later: &[Group]) -> Option<Check
     let is_unnamed = |step: &Step| step.logged.term.is_some() && step.logged.raft_group.is_none();
     let may_mix_groups = group.within == Within::Any
         && steps.iter().any(is_unnamed)
-        && breaches(&roles, &[], true).is_empty();
+        && breaches(&roles, &[], &record.faults, true).is_empty();
     let has_raft_groups = search(record, group).is_some_and(|search| search.has_raft_groups);
     for breach in all {
         match faults.clone().find(|fault| explains(fault, &breach)) {
@@ -190,10 +194,20 @@ fn gaps(record: &Record<'_>, group: &Group, roles: &Roles) -> Vec<String> {
 }
 
 /// Returns the reports that break what the nodes promise about their terms.
-pub(crate) fn breaches(roles: &Roles, steps: &[Step], recovered: bool) -> Vec<Breach> {
+pub(crate) fn breaches(
+    roles: &Roles,
+    steps: &[Step],
+    faults: &[FaultSpan],
+    recovered: bool,
+) -> Vec<Breach> {
     let mut breaches = Vec::new();
     if roles.terms_are_kept {
-        breaches.extend(forgotten(&roles.said));
+        let errors = Vec::from_iter(faults.iter().filter(|fault| {
+            fault.kind.parse().is_ok_and(Kind::may_need_restart) && fault.effective != Some(false)
+        }));
+        let is_promise =
+            |first: &Role| !may_be_unwritten(first, &errors) || has_used(first, roles, steps);
+        breaches.extend(forgotten(&roles.said, is_promise));
     }
     let no_roles = Roles::default();
     for (raft_group, steps) in Step::by_raft_group(steps) {
@@ -276,15 +290,37 @@ fn loading(record: &Record<'_>, roles: &Roles) -> Option<String> {
     ))
 }
 
-/// Finds nodes whose term decreased.
-fn forgotten(said: &[Role]) -> Vec<Breach> {
+/// Returns whether one of these faults has failed the node's file operations around its first report of a term. It may
+/// then have the term only in memory.
+fn may_be_unwritten(first: &Role, errors: &[&FaultSpan]) -> bool {
+    errors.iter().any(|fault| {
+        let began = fault.begin.or(fault.inject);
+        fault.targets.iter().any(|it| **it == *first.node)
+            && began.is_some_and(|it| it.time_ns <= first.at_ns)
+            && (fault.heal).is_none_or(|it| it.time_ns + REPORTED_WITHIN_NS >= first.at_ns)
+    })
+}
+
+/// Returns whether the node has led, stood or voted in the term of this report. It must have stored the term by then.
+fn has_used(report: &Role, roles: &Roles, steps: &[Step]) -> bool {
+    let is_same = |node: &String, term| *node == report.node && term == report.term;
+    let is_use = |logged: &Logged| {
+        matches!(logged.event, Event::Leader | Event::Candidate | Event::Vote)
+            && is_same(&logged.node, logged.term)
+    };
+    (roles.said.iter()).any(|role| role.leads && is_same(&role.node, role.term))
+        || steps.iter().any(|step| is_use(&step.logged))
+}
+
+/// Finds nodes whose term decreased. `is_promise` is asked about the first report of each term.
+fn forgotten(said: &[Role], is_promise: impl Fn(&Role) -> bool) -> Vec<Breach> {
     let (mut observer, mut findings) = (Observer::of(Rule::MonotonicTerms), Vec::new());
     // Per node: the last reported term, and its first report.
     let mut known: BTreeMap<&str, (u64, usize)> = BTreeMap::new();
     for (number, role) in said.iter().enumerate() {
         let (last, first) = known.entry(&role.node).or_default();
         let since_ns = said[*first].at_ns;
-        if role.at_ns - since_ns >= PERSISTED_AFTER_NS {
+        if role.at_ns - since_ns >= PERSISTED_AFTER_NS && is_promise(&said[*first]) {
             observer.observe(*first, &role.node, Observation::Term(*last));
         }
         let Some(term) = role
@@ -394,6 +430,7 @@ mod tests {
 
     use super::*;
     use crate::judge::tests::result;
+    use crate::notes::Note;
     use crate::notes::roles::tests::{events, nemesis};
 
     /// Judges the roles in a run that recovered.
@@ -446,6 +483,30 @@ mod tests {
             let fault = nemesis(at_ms / 100, kind, parse_value(&fault).unwrap());
             let found = judged([&roles[..], &[fault]].concat()).unwrap();
             assert_eq!(found.verdict, verdict, "{kind} of {node} at {at_ms} ms");
+        }
+    }
+
+    #[test]
+    fn a_term_whose_write_may_have_failed_is_a_promise_only_once_the_node_uses_it() {
+        // n2 reports term 7 at 0.1 s, and term 3 at 0.3 s.
+        let (quiet, leading) = ("n2 3; n2 7; n3 3; n2 3", "n2 3; n2 7*; n3 3; n2 3");
+        let vote = "{:node :n2 :event :vote :term 7 :candidate :n1 :age_ms 1}";
+        let vote = [nemesis(1, Logged::NAME, parse_value(vote).unwrap())];
+        for (rows, logged, kind, node, at_ms, effective, verdict) in [
+            (quiet, &[][..], "fd-limit", "n2", 0, true, Verdict::Valid),
+            (quiet, &[], "io-error", "n2", 0, true, Verdict::Valid),
+            (quiet, &[], "io-error", "n2", 0, false, Verdict::Invalid),
+            (quiet, &[], "io-error", "n3", 0, true, Verdict::Invalid),
+            (quiet, &[], "io-error", "n2", 200, true, Verdict::Invalid),
+            (quiet, &[], "slow-fsync", "n2", 0, true, Verdict::Invalid),
+            (quiet, &vote, "io-error", "n2", 0, true, Verdict::Invalid),
+            (leading, &[], "io-error", "n2", 0, true, Verdict::Invalid),
+        ] {
+            let fault =
+                format!("{{:id 1 :phase :inject :targets [:{node}] :effective {effective}}}");
+            let fault = nemesis(at_ms / 100, kind, parse_value(&fault).unwrap());
+            let found = judged([&events(rows, true), logged, &[fault]].concat()).unwrap();
+            assert_eq!(found.verdict, verdict, "{rows}, {kind} of {node}");
         }
     }
 

@@ -92,7 +92,7 @@ pub(super) fn of_terms(scene: &Scene<'_>) -> Vec<Finding> {
             Roles::of_group(&scene.nemesis, &group),
             Step::of_group(&scene.nemesis, &group),
         );
-        let mut breaches = terms::breaches(&roles, &steps, true);
+        let mut breaches = terms::breaches(&roles, &steps, &faults, true);
         for mut vote in votes::second_votes(&steps, &faults, &scene.nemesis) {
             // A crash may undo a vote before it is sent, but two leaders needed some second vote.
             let two_leaders_ns = breaches.iter().find_map(|breach| {
