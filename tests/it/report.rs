@@ -118,6 +118,35 @@ fn a_failing_run_shows_its_cause_its_logs_and_its_capture() {
 
 #[test]
 #[ignore = "slow, in CI"]
+fn a_report_opens_on_the_likeliest_of_several_suspects() {
+    let (_lock, folder) = (cluster_lock(), store());
+    let Some(mut browser) = Browser::start() else {
+        return;
+    };
+    // Two swaps replace the same value. The one that returns last is blamed, whichever began first.
+    for (returns, culprit) in [([1, 2], 4), ([2, 1], 3)] {
+        let swap = |kind, process| json!({"process": process, "type": kind, "f": "cas", "value": [0, process]});
+        let write = |kind| json!({"process": 0, "type": kind, "f": "write", "value": 0});
+        let [first, last] = returns.map(|process| swap("ok", process));
+        let [one, two] = [1, 2].map(|process| swap("invoke", process));
+        let events = [write("invoke"), write("ok"), one, two, first, last];
+        let history = folder.path().join("history.jsonl");
+        let report = folder.path().join(format!("{culprit}.html"));
+        fs::write(&history, events.map(|it| format!("{it}\n")).concat()).unwrap();
+        let (from, to) = (text(&history), text(&report));
+        whitewater(&["check", from, "--model", "cas-register", "--report", to]).expect(1);
+        browser.open(&report, "");
+        let selected = browser.text("#selected");
+        assert!(selected.contains("may be the one at fault"), "{selected}");
+        assert!(
+            selected.starts_with(&format!("Operation {culprit}:")),
+            "{selected}"
+        );
+    }
+}
+
+#[test]
+#[ignore = "slow, in CI"]
 fn keys_mouse_and_links_lead_through_a_report() {
     let (_lock, folder) = (cluster_lock(), store());
     let Some(mut browser) = Browser::start() else {

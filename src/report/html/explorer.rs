@@ -140,6 +140,7 @@ pub(super) fn script(page: &Page<'_>, facts: &Facts) -> Markup {
         json!({
             "key": it.key.as_ref().map(operations::key_name),
             "operations": it.operations.iter().map(|it| it.invoked.index).collect::<Json>(),
+            "culprit": it.culprit.and_then(|at| it.operations.get(at)).map(|it| it.invoked.index),
             "story": story_ns(&scene, it).map(|it| it.map(us)),
         })
     };

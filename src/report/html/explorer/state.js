@@ -91,12 +91,12 @@ function range(from, to, margin = 0) {
 
 // A violation with its key's history. One without operations opens on the time in which it came about.
 function viewOfViolation(number) {
-  const { story, key, operations: own = [] } = violations[number] ?? {};
+  const { story, key, culprit, operations: own = [] } = violations[number] ?? {};
   const [from, to] = story ?? data.onset;
   return {
     ...range(from, to, story ? (to - from) / 8 : 1e6),
     violation: violations[number] && number + 1,
-    op: (own.findLast((it) => it.wrong) ?? own.at(-1))?.index,
+    op: culprit ?? (own.findLast((it) => it.wrong) ?? own.at(-1))?.index,
     key: own.every((it) => it.keys.includes(key)) && own.length ? key : '',
   };
 }
