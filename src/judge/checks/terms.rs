@@ -1,6 +1,7 @@
 //! Checks the terms that nodes report or log: none decreases, and each has one leader and one vote
 //! of each node. The rules are those of a Raft trace. This decides which reports are certain enough for them.
 
+mod forgotten;
 pub(crate) mod votes;
 
 use std::collections::BTreeMap;
@@ -17,7 +18,7 @@ use super::{Checker, Method, groups, raft, recovery};
 use crate::judge::record::Record;
 use crate::notes::events::{LogEvents, Logged, Step, leaderships, term_name};
 use crate::notes::groups::{Declared, Group, Groups, Within};
-use crate::notes::roles::{Role, RoleChange, Roles};
+use crate::notes::roles::{Role, Roles};
 use crate::units::seconds;
 
 pub(crate) const NAME: &str = "terms";
@@ -32,12 +33,6 @@ pub(super) const CHECK: Checker = Checker {
 
 /// The maximum number of findings to list, and likewise of concurrent leaders.
 const LISTED_MAX: usize = 5;
-
-/// A node may report a term before persisting it. After this long, the term counts as persisted.
-const PERSISTED_AFTER_NS: u64 = 200_000_000;
-
-/// A term may be reported this long after the node has taken it.
-const REPORTED_WITHIN_NS: u64 = 1_000_000_000;
 
 const RAFT_GROUPS_HINT: &str =
     "if the nodes run several Raft groups, capture `(?<group>…)` under [events]";
@@ -149,7 +144,7 @@ fn of_group(record: &Record<'_>, group: &Group, later: &[Group]) -> Option<Check
     if count > LISTED_MAX {
         findings.push(format!("and {} more", count - LISTED_MAX));
     }
-    findings.extend(loading(record, &roles));
+    findings.extend(forgotten::loading(record, &roles));
     findings.extend(gaps.into_iter().chain(rivals(&roles)));
     Some(check.with_details(findings))
 }
@@ -202,12 +197,7 @@ pub(crate) fn breaches(
 ) -> Vec<Breach> {
     let mut breaches = Vec::new();
     if roles.terms_are_kept {
-        let errors = Vec::from_iter(faults.iter().filter(|fault| {
-            fault.kind.parse().is_ok_and(Kind::may_need_restart) && fault.effective != Some(false)
-        }));
-        let is_promise =
-            |first: &Role| !may_be_unwritten(first, &errors) || has_used(first, roles, steps);
-        breaches.extend(forgotten(&roles.said, is_promise));
+        breaches.extend(forgotten::terms(roles, steps, faults));
     }
     let no_roles = Roles::default();
     for (raft_group, steps) in Step::by_raft_group(steps) {
@@ -259,97 +249,6 @@ pub(crate) struct Breach {
     /// The node that lost its state. `None` if it may be any voter.
     pub node: Option<String>,
     pub text: String,
-}
-
-/// A node that has not read its state yet may report term 0. If it has really forgotten its term, that
-/// shows when it counts up again.
-fn may_be_loading(role: &Role) -> bool {
-    role.term == Some(0) && !role.leads
-}
-
-/// Remarks on the first such report that follows a real term of its node.
-fn loading(record: &Record<'_>, roles: &Roles) -> Option<String> {
-    let mut terms = BTreeMap::new();
-    let (role, term) = roles
-        .said
-        .iter()
-        .filter(|_| roles.terms_are_kept)
-        .find_map(|role| {
-            let before = terms.insert(&role.node, role.term?)?;
-            (before > 0 && may_be_loading(role)).then_some((role, before))
-        })?;
-    let noted = record
-        .notes::<RoleChange>()
-        .filter(|noted| noted.time_ns == role.at_ns);
-    let answer = noted.filter_map(|noted| noted.ok()?.answer).next();
-    Some(format!(
-        "{} reported term 0 at {}, after term {term}: it was still loading, or had forgotten its term{}",
-        role.node,
-        seconds(role.at_ns),
-        String::from_iter(answer.map(|answer| format!("; its answer: {answer}")))
-    ))
-}
-
-/// Returns whether one of these faults has failed the node's file operations around its first report of a term. It may
-/// then have the term only in memory.
-fn may_be_unwritten(first: &Role, errors: &[&FaultSpan]) -> bool {
-    errors.iter().any(|fault| {
-        let began = fault.begin.or(fault.inject);
-        fault.targets.iter().any(|it| **it == *first.node)
-            && began.is_some_and(|it| it.time_ns <= first.at_ns)
-            && (fault.heal).is_none_or(|it| it.time_ns + REPORTED_WITHIN_NS >= first.at_ns)
-    })
-}
-
-/// Returns whether the node has led, stood or voted in the term of this report. It must have stored the term by then.
-fn has_used(report: &Role, roles: &Roles, steps: &[Step]) -> bool {
-    let is_same = |node: &String, term| *node == report.node && term == report.term;
-    let is_use = |logged: &Logged| {
-        matches!(logged.event, Event::Leader | Event::Candidate | Event::Vote)
-            && is_same(&logged.node, logged.term)
-    };
-    (roles.said.iter()).any(|role| role.leads && is_same(&role.node, role.term))
-        || steps.iter().any(|step| is_use(&step.logged))
-}
-
-/// Finds nodes whose term decreased. `is_promise` is asked about the first report of each term.
-fn forgotten(said: &[Role], is_promise: impl Fn(&Role) -> bool) -> Vec<Breach> {
-    let (mut observer, mut findings) = (Observer::of(Rule::MonotonicTerms), Vec::new());
-    // Per node: the last reported term, and its first report.
-    let mut known: BTreeMap<&str, (u64, usize)> = BTreeMap::new();
-    for (number, role) in said.iter().enumerate() {
-        let (last, first) = known.entry(&role.node).or_default();
-        let since_ns = said[*first].at_ns;
-        if role.at_ns - since_ns >= PERSISTED_AFTER_NS && is_promise(&said[*first]) {
-            observer.observe(*first, &role.node, Observation::Term(*last));
-        }
-        let Some(term) = role
-            .term
-            .filter(|term| term != last && !may_be_loading(role))
-        else {
-            continue;
-        };
-        // A higher term is no promise yet.
-        if term < *last
-            && let Some(earlier) = observer.observe(number, &role.node, Observation::Term(term))
-        {
-            let kept = said[earlier].term.unwrap_or(0);
-            findings.push(Breach {
-                rule: Rule::MonotonicTerms,
-                since_ns,
-                at_ns: role.at_ns,
-                term,
-                node: Some(role.node.clone()),
-                text: format!(
-                    "{} forgot its term: it was in term {kept}, and in term {term} at {}",
-                    role.node,
-                    seconds(role.at_ns)
-                ),
-            });
-        }
-        (*last, *first) = (term, number);
-    }
-    findings
 }
 
 /// Finds terms with more than one leader.
@@ -507,6 +406,21 @@ mod tests {
             let fault = nemesis(at_ms / 100, kind, parse_value(&fault).unwrap());
             let found = judged([&events(rows, true), logged, &[fault]].concat()).unwrap();
             assert_eq!(found.verdict, verdict, "{rows}, {kind} of {node}");
+        }
+    }
+
+    #[test]
+    fn a_fault_that_failed_only_the_writes_of_other_nodes_excuses_no_term() {
+        let roles = events("n2 3; n2 7; n3 3; n2 3", true);
+        let phase = |at, rest: &str| {
+            let fault = format!("{{:id 1 :targets [:n2 :n3] :effective true {rest}}}");
+            nemesis(at, "io-error", parse_value(&fault).unwrap())
+        };
+        for (hits, verdict) in [(1, Verdict::Valid), (0, Verdict::Invalid)] {
+            let heal = format!(":phase :heal :evidence {{:n2 {{:hits {hits}}} :n3 {{:hits 4}}}}");
+            let fault = [phase(0, ":phase :inject"), phase(2, &heal)];
+            let found = judged([&roles[..], &fault].concat()).unwrap();
+            assert_eq!(found.verdict, verdict, "{hits} hits");
         }
     }
 
