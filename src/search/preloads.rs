@@ -34,8 +34,15 @@ const RESTART_RUN_MS: u64 = 1_000;
 #[derive(Default)]
 pub(crate) struct Preloads(Mutex<VecDeque<(Key, Slot)>>);
 
-/// What the data depends on. The last is whether the nodes have disks, which shifts the process IDs that they store.
-type Key = (SystemPlan, WorkloadPlan, bool);
+/// What the data depends on.
+#[derive(PartialEq)]
+struct Key {
+    system: SystemPlan,
+    workload: WorkloadPlan,
+    /// Disks shift the process IDs that the nodes store.
+    has_disks: bool,
+}
+
 /// The first run that locks it fills it, and the others wait for that.
 type Slot = Arc<Mutex<Option<Made>>>;
 /// The data, or why the control failed on it.
@@ -91,8 +98,12 @@ impl Preloads {
     }
 
     fn slot_of(&self, plan: &Plan) -> Slot {
-        let mut key = (plan.system.clone(), plan.workload.clone(), plan.disk_faults);
-        key.0.grown_start_limit_ms = None;
+        let mut key = Key {
+            system: plan.system.clone(),
+            workload: plan.workload.clone(),
+            has_disks: plan.disk_faults,
+        };
+        key.system.grown_start_limit_ms = None;
         let mut kept = self.0.lock();
         let place = kept.iter().position(|(known, _)| *known == key);
         let known = place.and_then(|place| kept.remove(place));
