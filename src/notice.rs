@@ -150,7 +150,7 @@ impl From<basics::Error> for Failure {
 /// bugs of durability a power loss.
 pub(crate) const ESSENTIAL_KINDS: [Kind; 2] = [Kind::Partition, Kind::PowerLoss];
 
-/// A fault kind that cannot be injected on this machine.
+/// A fault kind that the machine or the system's program rules out.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct UnavailableFault {
     /// The kind.

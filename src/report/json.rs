@@ -100,7 +100,7 @@ pub(crate) struct RunDocument<'a> {
     pub stopped: bool,
     /// A one-line description of the live check's violation.
     pub online_violation: Option<&'a str>,
-    /// The fault kinds that could not be injected on this machine.
+    /// The fault kinds that could not be injected.
     pub unavailable: &'a [UnavailableFault],
     /// Which of the system's code ran, if that was measured.
     #[serde(skip_serializing_if = "Option::is_none")]

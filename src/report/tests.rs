@@ -164,11 +164,16 @@ fn a_valid_run_with_faults() {
         "#,
     );
     assert_changed_run("valid", history, |outcome| {
-        outcome.unavailable.push(UnavailableFault {
-            kind: "partition".into(),
-            cause: "no network namespaces".into(),
-            remedy: "allow them".into(),
-        });
+        let refusals = [
+            ("partition", "no network namespaces"),
+            ("pause-thread", "the program is stripped"),
+            ("reorder", "no network namespaces"),
+        ];
+        outcome.unavailable = Vec::from(refusals.map(|(kind, cause)| UnavailableFault {
+            kind: kind.into(),
+            cause: cause.into(),
+            remedy: "change that".into(),
+        }));
     });
 }
 

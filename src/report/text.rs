@@ -1,7 +1,7 @@
 //! The text report, for a 100-column terminal.
 
 use std::borrow::Cow;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
 use checkers::Verdict;
@@ -44,7 +44,7 @@ pub(crate) struct Context<'a> {
     pub at_violation: bool,
     /// The failure that stopped the run, if any. A failed run is never reported as valid.
     pub failure: Option<&'a str>,
-    /// The kinds of faults that could not be injected on this machine.
+    /// The kinds of faults that could not be injected.
     pub unavailable: &'a [UnavailableFault],
     pub code_coverage: Option<CodeCoverage>,
 }
@@ -233,16 +233,16 @@ fn exercised(judged: &Judged, history: &History, is_cut_short: bool) -> String {
     format!("exercised: {}\n", parts.join(", "))
 }
 
-/// Lists the unavailable fault kinds with the first cause. Returns `None` if there are none.
-pub(crate) fn not_tried(unavailable: &[UnavailableFault]) -> Option<String> {
-    let first = unavailable.first()?;
-    let kinds = unavailable.iter().map(|fault| fault.kind.as_str());
-    let kinds: Vec<&str> = kinds.collect();
-    Some(format!(
-        "not tried, because this machine does not allow it: {} ({})",
-        kinds.join(", "),
-        first.cause
-    ))
+/// Lists the unavailable fault kinds, in one line for each cause. That may be the machine or the system's program.
+pub(crate) fn not_tried(unavailable: &[UnavailableFault]) -> impl Iterator<Item = String> {
+    let mut by_cause = BTreeMap::<&str, Vec<&str>>::new();
+    for fault in unavailable {
+        by_cause.entry(&fault.cause).or_default().push(&fault.kind);
+    }
+    by_cause.into_iter().map(|(cause, kinds)| {
+        let kinds = kinds.join(", ");
+        format!("unavailable, and so not tried: {kinds} ({cause})")
+    })
 }
 
 /// Returns what a reader of the headline alone would miss: the obligations that a valid run had no

@@ -108,7 +108,7 @@ pub(crate) struct RunSummary {
     pub reason: Option<String>,
     /// Why the run stopped early, if so.
     pub failure: Option<String>,
-    /// The kinds of faults that this machine does not allow.
+    /// The kinds of faults that the machine or the system's program rules out.
     #[serde(default)]
     pub unavailable: Vec<UnavailableFault>,
     /// The unexercised fault kinds, if they are the only obstacle to a valid verdict.

@@ -236,9 +236,7 @@ fn unavailable_faults_are_listed_below_the_verdict() {
     let said = run_in(store.path(), &args).expect(3).stdout;
     let mut head = said.lines().take_while(|it| !it.is_empty());
     assert!(
-        head.any(
-            |it| it.starts_with("not tried, because this machine does not allow it: partition")
-        ),
+        head.any(|it| it.starts_with("unavailable, and so not tried: partition")),
         "{said}"
     );
     let required = ["--require", "kill,partition"];

@@ -53,7 +53,7 @@ pub(super) fn effort(cells: &[CellView<'_>]) -> String {
                 .map(|_| format!(". {what} {}", counts.join(" and "))),
         );
     };
-    count("This machine does not allow", |it| {
+    count("The machine or the program rules out", |it| {
         matches!(it, Tested::Unavailable(_))
     });
     count("The options leave out", |it| *it == Tested::LeftOut);
@@ -97,10 +97,7 @@ pub(super) fn next_step(summary: &Summary, progress: Progress, cells: &[CellView
         .find(|it| it.is_essential())
         .or(refused.next())
     {
-        format!(
-            "This machine does not allow the fault {}: {}.",
-            fault.kind, fault.remedy
-        )
+        format!("The fault {} is unavailable: {}.", fault.kind, fault.remedy)
     } else {
         thinnest(cells).map_or_else(String::new, |cell| for_coverage(summary, cell))
     }

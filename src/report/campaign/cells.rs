@@ -151,7 +151,7 @@ impl<'a> CellView<'a> {
                     Tested::Times(_) => format!("{what} {done}, {}", self.share(topic)),
                     Tested::Never { .. } => format!("{what} never {done}"),
                     Tested::Unavailable(cause) => {
-                        format!("{what} unavailable on this machine ({cause})")
+                        format!("{what} unavailable ({cause})")
                     }
                     Tested::LeftOut => format!("{what} left out by {options}"),
                     Tested::Needs(field) => {

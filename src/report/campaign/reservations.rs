@@ -86,8 +86,7 @@ impl Reservation {
             },
             is_warning: false,
         });
-        let alike = refused.chunk_by(|one, other| one.cause == other.cause);
-        let refused = alike.filter_map(not_tried).map(|text| Reservation {
+        let refused = not_tried(refused).map(|text| Reservation {
             text,
             is_warning: true,
         });

@@ -148,10 +148,10 @@ fn what_the_machine_refuses_is_named_with_the_scenarios_that_need_it() {
     let (free, plain) = (ended("", [run("", &["kill"])]), ended("", [refused]));
     let (free, plain) = (view(&free), view(&plain));
     assert_eq!(
-        items(&plain, "faults unavailable on this machine (no switch)"),
+        items(&plain, "faults unavailable (no switch)"),
         ["partition"]
     );
-    let lost = items(&plain, "scenarios unavailable on this machine (no switch)");
+    let lost = items(&plain, "scenarios unavailable (no switch)");
     assert!(
         lost.contains(&"deposed-leader".to_owned()) && !lost.contains(&"walk".to_owned()),
         "{lost:?}"

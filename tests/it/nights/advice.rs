@@ -132,7 +132,7 @@ fn what_kept_runs_from_a_verdict_or_from_their_faults_is_named() {
 
     let advice = plain.advice();
     assert!(
-        advice.starts_with("This machine does not allow"),
+        advice.starts_with("The fault partition is unavailable: "),
         "{advice}"
     );
     let refused = |it: &Results| {

@@ -114,6 +114,6 @@ fn a_campaign_knows_what_the_machine_refuses_before_any_run_has_ended() {
     assert!(!refuses("kill"));
     assert_eq!(read_json(&file)["runs"], serde_json::json!([]));
     sh(here, "whitewater merge runs/campaign-1 --out all")
-        .says(&["this machine does not allow it: crash-point"]);
+        .says(&["unavailable, and so not tried: crash-point"]);
     eventually("the end of the run", || processes_with(here).is_empty());
 }

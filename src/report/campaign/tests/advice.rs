@@ -46,7 +46,7 @@ fn the_next_step_removes_the_gravest_obstacle() {
                 it.runs[0].unavailable =
                     parsed(json!([{"kind": "loss", "cause": "a", "remedy": "b"}]))
             },
-            "does not allow the fault loss: b",
+            "The fault loss is unavailable: b",
         ),
         (
             |it| {
