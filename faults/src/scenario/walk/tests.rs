@@ -202,6 +202,25 @@ fn changes_of_members_go_down_to_one_voter_but_none_overlaps_one_that_empties_a_
 }
 
 #[test]
+fn no_fault_waits_for_a_write_while_it_holds_the_clients_back() {
+    let (kinds, groups) = (
+        Kind::of_profile(Profile::Explore),
+        Group::only(&names("a b c")),
+    );
+    let mut rationing = BTreeSet::new();
+    for seed in 0..300 {
+        let schedule = scene(Scenario::Walk, seed, &kinds, &groups, seed % 2 == 0);
+        for fault in schedule.faults.iter().filter(|it| it.operations.is_some()) {
+            let needs_write = |it: &Condition| matches!(it, Condition::Writes(_));
+            let mut waits = fault.until.iter().map(Condition::alternatives);
+            assert!(!waits.any(|mut it| it.all(needs_write)), "{fault:?}");
+            rationing.insert(fault.action.kind());
+        }
+    }
+    assert!(rationing.contains(&Kind::MemberChange));
+}
+
+#[test]
 fn errors_hit_a_rare_file_operation_as_often_as_a_frequent_one() {
     let (kinds, groups) = (
         BTreeMap::from([(Kind::IoError, 1), (Kind::Kill, 1)]),

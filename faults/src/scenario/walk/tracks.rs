@@ -283,9 +283,12 @@ fn members(walk: &mut Walk, chain: &mut Chain, script: &mut Script<'_>) {
                 remove_voter(script, &node, learner, timeouts)
             }
         };
-        walk.may_idle(script, change);
-        if !empties && script.percent(walk.provoking_percent / 2) {
-            provoke(walk, script, &node);
+        // A join waits for a write, so the clients must go on.
+        if !empties {
+            walk.may_idle(script, change);
+            if script.percent(walk.provoking_percent / 2) {
+                provoke(walk, script, &node);
+            }
         }
         let time_ms = script.spread_ms(0.05..=5.0);
         script.sleep_ms(time_ms);
