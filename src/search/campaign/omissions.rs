@@ -124,9 +124,15 @@ impl Omission {
             simplest => {
                 let is_suspect = |stage: &Stage| {
                     let with_it = runs.clone().filter(|run| run.stages.contains(stage));
+                    // Once runs go without it, their rate decides, and not one failure among them.
+                    let omission = Omission::Faults(*stage);
+                    let is_tried = summary
+                        .runs
+                        .iter()
+                        .any(|run| run.omissions.contains(&omission));
                     // Nearly any fault leads to elections and snapshots, so no run can be kept from those.
                     !matches!(stage, Stage::Elections | Stage::Snapshots)
-                        && Some(*stage) <= simplest
+                        && (is_tried || Some(*stage) <= simplest)
                         && 2 * with_it.count() > problem.runs.len()
                 };
                 let hardest_first = Stage::VARIANTS.iter().rev().copied();

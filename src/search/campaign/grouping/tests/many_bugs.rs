@@ -249,7 +249,7 @@ fn the_search_goes_without_what_a_frequent_problem_needs() {
 }
 
 #[test]
-fn a_omission_that_does_not_help_is_given_up() {
+fn an_omission_that_does_not_help_is_given_up() {
     for (symptom, next) in [
         ("lost-write", ""),
         ("replicas-differ", "the check for \"replicas differ\""),
@@ -264,7 +264,21 @@ fn a_omission_that_does_not_help_is_given_up() {
 }
 
 #[test]
-fn a_omission_that_has_not_helped_in_one_cell_is_not_tried_in_the_next() {
+fn an_omission_that_helps_outlasts_a_rare_failure_without_it() {
+    let usual = through(&[Stage::Partitions, Stage::Restarts], "crash site=a");
+    let around = |symptom| RunSummary {
+        omissions: [Omission::Faults(Stage::Restarts)].into(),
+        ..through(&[Stage::Partitions], symptom)
+    };
+    for (failures, expected) in [(1, "restarts"), (8, "partitions")] {
+        let failed = vec![around("crash site=a"); failures];
+        let runs = [vec![usual.clone(); 10], vec![around(""); 6], failed];
+        assert_eq!(omissions(runs.concat()), expected);
+    }
+}
+
+#[test]
+fn an_omission_that_has_not_helped_in_one_cell_is_not_tried_in_the_next() {
     let usual = through(&[Stage::NoFaults], "lost-write");
     let elsewhere = RunSummary {
         cell: "another".to_owned(),
