@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io;
+use std::thread;
+use std::time::{Duration, Instant};
 
 use faults::LimitShown;
 use histories::Value;
@@ -15,6 +17,10 @@ use crate::process::scope;
 
 /// The limit on rounds. Each round catches processes started during the previous one.
 const ROUNDS_MAX: u32 = 10;
+/// The longest wait for a new process to be loaded.
+const LOADING_MAX: Duration = Duration::from_secs(2);
+/// A process that has blocked this often has done more than read its libraries.
+const LOADED_AFTER_BLOCKS: u64 = 200;
 
 /// The limited resource.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -229,6 +235,9 @@ impl SoftLimit {
         let Some(old) = soft_limit(pid, self)? else {
             return Ok(None);
         };
+        if self == SoftLimit::Data {
+            await_loading(pid);
+        }
         let mut limit = old;
         for _ in 0..ROUNDS_MAX {
             let Some(usage) = self.use_of(pid, spare) else {
@@ -245,6 +254,22 @@ impl SoftLimit {
         }
         let usage = self.use_of(pid, spare);
         Ok(usage.map(|usage| (old, Reading { pid, limit, usage })))
+    }
+}
+
+/// Waits until a process runs its own code. The dynamic loader crashes without memory, and the
+/// system would be blamed for that. The loader has one thread, and never sleeps interruptibly.
+fn await_loading(pid: Pid) {
+    let may_be_loading = |status: String| {
+        let field = |name| Some(status.lines().find_map(|it| it.strip_prefix(name))?.trim());
+        let blocks = field("voluntary_ctxt_switches:").and_then(|it| it.parse::<u64>().ok());
+        field("Threads:") == Some("1")
+            && field("State:").is_some_and(|it| !it.starts_with(['S', 'Z']))
+            && blocks.is_some_and(|it| it < LOADED_AFTER_BLOCKS)
+    };
+    let began = Instant::now();
+    while scope::read(pid, "status").is_ok_and(may_be_loading) && began.elapsed() < LOADING_MAX {
+        thread::sleep(Duration::from_millis(1));
     }
 }
 
@@ -312,6 +337,22 @@ fn prlimit(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_limit_on_memory_spares_the_dynamic_loader() {
+        for _ in 0..20 {
+            let mut command = std::process::Command::new("sleep");
+            let mut child = command.arg("60").spawn().unwrap();
+            let pid = Pid::from_raw(child.id().try_into().unwrap());
+            let limited = SoftLimit::Data.lower(pid, 0).unwrap();
+            let maps = scope::read(pid, "maps").unwrap_or_default();
+            let heap = maps.contains("[heap]");
+            child.kill().unwrap();
+            child.wait().unwrap();
+            // Only the program itself has a heap, and not its loader.
+            assert!(limited.is_some() && heap, "{maps}");
+        }
+    }
 
     #[test]
     fn free_descriptors_are_counted_from_the_lowest() {
